@@ -1,17 +1,17 @@
 package redlock
 
-// What an attempt that has failed tells its caller, and the other processes.
-
 import (
 	"context"
+	"driftlock/internal/lock/broadcast"
+	"driftlock/redlock/internal/lease"
+	"driftlock/redlock/internal/redisnode"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
-
-	"driftlock/internal/lock/broadcast"
-	"driftlock/redlock/internal/lease"
 )
+
+// What an attempt that has failed tells its caller, and the other processes.
 
 // pleaForTurn returns the message with which the release of a failed attempt asks other processes to give way. It is
 // empty unless this process has been losing for a while. See [WithTurns].
@@ -48,7 +48,7 @@ func (l *core) whyRefused(key string, t *terms, outcome lease.Outcome, took time
 func refusedReleases(acquired, released *tally) (refusals []error) {
 	for _, e := range released.failures {
 		isNamed := slices.ContainsFunc(acquired.failures, func(other *NodeError) bool { return other.Node == e.Node })
-		if !isNamed && errors.Is(e.Err, errScriptRefused) {
+		if !isNamed && errors.Is(e.Err, redisnode.ErrScriptRefused) {
 			refusals = append(refusals, e)
 		}
 	}

@@ -1,25 +1,25 @@
 package redlock
 
-// How an attempt to acquire waits for capacity. Package gate decides when it may start.
-
 import (
 	"context"
-	"errors"
-	"time"
-
 	"driftlock/clock"
 	"driftlock/internal/lock/broadcast"
+	"driftlock/redlock/internal/batch"
 	"driftlock/redlock/internal/gate"
+	"errors"
+	"time"
 )
+
+// How an attempt to acquire waits for capacity. Package gate decides when it may start.
 
 // gateOf returns the gate for a key. Each shard of a cluster has its own, or one that hangs would take
 // all slots.
 func (l *core) gateOf(key string) *gate.Gate {
-	if t, ok := l.transport.(*transport); ok {
-		if shards := t.shardsOf(key); shards != "" {
+	if t, ok := l.transport.(*batch.Transport); ok {
+		if shards := t.ShardsOf(key); shards != "" {
 			g, ok := l.shardGates.Load(shards)
 			if !ok {
-				g, _ = l.shardGates.LoadOrStore(shards, &gate.Gate{Lanes: t.lanesOf(key)})
+				g, _ = l.shardGates.LoadOrStore(shards, &gate.Gate{Lanes: t.LanesOf(key)})
 			}
 			return g.(*gate.Gate)
 		}

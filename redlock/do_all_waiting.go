@@ -1,21 +1,21 @@
 package redlock
 
-// How a DoAll that is still acquiring shares a lock with other callers. Its calls are nested, so they pass a full gate. A
-// set that is too large would take keys until their renewals fill the lanes, and then shut out every caller for good.
-
 import (
 	"cmp"
 	"context"
+	"driftlock/redlock/internal/batch"
+	"driftlock/redlock/internal/batchsize"
+	"driftlock/redlock/internal/gate"
 	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"driftlock/redlock/internal/batchsize"
-	"driftlock/redlock/internal/gate"
 )
+
+// How a DoAll that is still acquiring shares a lock with other callers. Its calls are nested, so they pass a full gate. A
+// set that is too large would take keys until their renewals fill the lanes, and then shut out every caller for good.
 
 // Near the limit, an attempt still gets through now and then. So an overloaded set gets a trial of at least trialTTLs.
 // It has stalled if at that pace the rest of its keys would take more than mostTTLs, and other locks have made no room.
@@ -215,7 +215,7 @@ func (s *waitingSet) endTrial() {
 // sizeAt returns how many keys of the set have the gate g. In a cluster, each shard has one. The caller holds mu.
 func (s *waitingSet) sizeAt(l *core, g *gate.Gate) int {
 	if s.sizes[g] == 0 {
-		put(&s.sizes, g, s.countAt(l, g, func(int) bool { return true }))
+		batch.Put(&s.sizes, g, s.countAt(l, g, func(int) bool { return true }))
 	}
 	return s.sizes[g]
 }

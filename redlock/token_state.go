@@ -1,16 +1,16 @@
 package redlock
 
-// What the copies of a Token share: a lease.Lease, with the mutex and the clock that it needs. It may be
-// extended, found lost or released at any time, from any goroutine.
-
 import (
 	"context"
+	"driftlock/redlock/internal/batch"
+	"driftlock/redlock/internal/lease"
 	"errors"
 	"sync"
 	"time"
-
-	"driftlock/redlock/internal/lease"
 )
+
+// What the copies of a Token share: a lease.Lease, with the mutex and the clock that it needs. It may be
+// extended, found lost or released at any time, from any goroutine.
 
 type tokenState struct {
 	owner string
@@ -35,12 +35,12 @@ func (l *core) bind(ctx context.Context, key string, token Token) (*tokenState, 
 	}
 	s := token.state
 	if s == nil {
-		return nil, badArgument("the zero Token: nothing was acquired")
+		return nil, batch.BadArgument("the zero Token: nothing was acquired")
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.key != "" && s.key != key {
-		return nil, badArgument("key %.64q: the token is of key %.64q", key, s.key)
+		return nil, batch.BadArgument("key %.64q: the token is of key %.64q", key, s.key)
 	}
 	if s.lock == nil {
 		s.lock = l

@@ -1,16 +1,16 @@
 // Not simulated: the lock in production.
 
-package redlock
+package redisnode
 
 import (
 	"context"
+	"driftlock/clock"
+	"driftlock/redlock/internal/batch"
 	"errors"
 	"net"
 	"slices"
 	"sync"
 	"time"
-
-	"driftlock/clock"
 
 	"github.com/jonboulle/clockwork"
 	"github.com/redis/go-redis/v9"
@@ -24,15 +24,15 @@ const (
 )
 
 // Listen implements Listener. A release publishes a message on the channel that has the name of the key.
-func (n *redisNode) Listen(key string, released func()) (stop func()) {
-	return n.listen(key, skipPleas(released), func() {})
+func (n *RedisNode) Listen(key string, released func()) (stop func()) {
+	return n.Subscribe(key, batch.SkipPleas(released), func() {})
 }
 
 // listen implements subscriber.
 //
 // A subscription that ends is renewed with backoff. The channels of go-redis would dial ten times a second if a proxy
 // closes every connection that subscribes.
-func (n *redisNode) listen(key string, heard func(string), subscribed func()) (stop func()) {
+func (n *RedisNode) Subscribe(key string, heard func(string), subscribed func()) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := n.subscriptions.add(ctx)
 	go func() {
@@ -55,7 +55,7 @@ func (n *redisNode) listen(key string, heard func(string), subscribed func()) (s
 
 // subscribe calls heard for each message until ctx ends or the connection fails. It returns nil if the key has
 // moved to another shard, where Redis drops the subscription. The waiter's own attempts keep the map of slots fresh.
-func (n *redisNode) subscribe(ctx context.Context, key string, heard func(string), subscribed func()) error {
+func (n *RedisNode) subscribe(ctx context.Context, key string, heard func(string), subscribed func()) error {
 	shard, patience := "", keepAliveEvery
 	if n.cluster != nil {
 		shard, patience = n.cluster.ShardOf(key), reloadEvery
@@ -141,3 +141,6 @@ func (all *subscriptions) awaitStopped(ctx context.Context) {
 		}
 	}
 }
+
+// AwaitStopped waits until the stopped subscriptions have ended, or ctx has.
+func (n *RedisNode) AwaitStopped(ctx context.Context) { n.subscriptions.awaitStopped(ctx) }

@@ -1,37 +1,37 @@
 // Not simulated: the lock in production.
 
-package redlock
-
-// How requests travel in production: each node or shard has a worker, and each worker a Lane,
-// which decides what to send next. A worker needs a goroutine only while there is
-// something to send. So an idle lock has none, and a node that hangs holds up one
-// goroutine for each lane, whatever the number of callers.
+package batch
 
 import (
 	"context"
+	"driftlock/clock"
+	"driftlock/internal/lock/broadcast"
+	"driftlock/internal/lock/simhook"
+	"driftlock/redlock/internal/gate"
+	"driftlock/redlock/internal/lease"
+	"driftlock/redlock/store"
 	"errors"
 	"fmt"
 	"iter"
 	"sync/atomic"
 	"time"
 
-	"driftlock/clock"
-	"driftlock/internal/lock/broadcast"
-	"driftlock/internal/lock/simhook"
-	"driftlock/redlock/internal/gate"
-	"driftlock/redlock/internal/lease"
-
 	"github.com/jonboulle/clockwork"
 )
 
-// closePatience is how long Close waits for nodes that have not answered.
-const closePatience = time.Second
+// How requests travel in production: each node or shard has a worker, and each worker a Lane,
+// which decides what to send next. A worker needs a goroutine only while there is
+// something to send. So an idle lock has none, and a node that hangs holds up one
+// goroutine for each lane, whatever the number of callers.
 
-type transport struct {
+// closePatience is how long Close waits for nodes that have not answered.
+const ClosePatience = time.Second
+
+type Transport struct {
 	clock  clockwork.Clock
 	origin time.Time // lanes count the time from here
 	routes []*route
-	missed func(context.Context, *Request, Reply) // see reporting
+	missed func(context.Context, *store.Request, store.Reply) // see reporting
 
 	*transportState
 }
@@ -39,28 +39,15 @@ type transport struct {
 // transportState is shared with the copies that reporting makes.
 type transportState struct {
 	interrupted, closed atomic.Bool
-	hasSideLanes        atomic.Bool  // see WithSideLanes
+	HasSideLanes        atomic.Bool  // see WithSideLanes
 	overdue             atomic.Int64 // calls in overtime
 
 	open      context.Context // of the probes; ends when Close returns, since they may help it until then
 	endProbes context.CancelFunc
 }
 
-// NewTransport returns the production transport over at most 64 nodes. It sends all
-// requests that wait for a node as one batch. Its timeouts run on clock c; the node
-// itself decides how long a batch may take.
-//
-// After Close, broadcasts yield ErrClosed. Close waits up to a second until the
-// requests that were accepted have been answered, and names the nodes that did not
-// answer. Releases that a node has not confirmed by then are not sent again.
-//
-// NewTransport is exported for the simulator. It may change in any release.
-func NewTransport(nodes []Node, c clockwork.Clock) Transport {
-	return newTransport(nodes, c)
-}
-
-func newTransport(nodes []Node, c clockwork.Clock) *transport {
-	t := &transport{clock: c, origin: c.Now(), transportState: new(transportState)}
+func NewTransport(nodes []store.Node, c clockwork.Clock) *Transport {
+	t := &Transport{clock: c, origin: c.Now(), transportState: new(transportState)}
 	t.open, t.endProbes = context.WithCancel(context.Background())
 	for i, n := range nodes {
 		t.routes = append(t.routes, newRoute(t, i, len(nodes), n))
@@ -70,16 +57,16 @@ func newTransport(nodes []Node, c clockwork.Clock) *transport {
 
 // reporting returns the same transport for one lock, which gets the failures that come after a caller
 // has left. A node that is always slower than the quorum could otherwise fail for weeks unnoticed.
-func (t *transport) reporting(missed func(context.Context, *Request, Reply)) Transport {
+func (t *Transport) Reporting(missed func(context.Context, *store.Request, store.Reply)) store.Transport {
 	own := *t
 	own.missed = missed
 	return &own
 }
 
-func (t *transport) Len() int { return len(t.routes) }
+func (t *Transport) Len() int { return len(t.routes) }
 
 // NodeName returns the name of node i for error texts.
-func (t *transport) NodeName(i int) string {
+func (t *Transport) NodeName(i int) string {
 	name := t.routes[i].node.Name()
 	for j, other := range t.routes {
 		if j != i && other.node.Name() == name { // as all clients of Sentinel do
@@ -90,17 +77,17 @@ func (t *transport) NodeName(i int) string {
 }
 
 // Listen implements Listener.
-func (t *transport) Listen(key string, released func()) (stop func()) {
-	return t.listen(key, skipPleas(released), func() {})
+func (t *Transport) Listen(key string, released func()) (stop func()) {
+	return t.Subscribe(key, SkipPleas(released), func() {})
 }
 
 // listen implements subscriber. In a simulation it does not listen, because that takes goroutines.
 //
 // Of the nodes' first confirmations, it reports only the one that completes a quorum. Every holder has its key on one of
 // those nodes, so a single extra attempt is enough.
-func (t *transport) listen(key string, heard func(string), subscribed func()) (stop func()) {
+func (t *Transport) Subscribe(key string, heard func(string), subscribed func()) (stop func()) {
 	var stops []func()
-	if t.simulated() {
+	if t.Simulated() {
 		return func() {}
 	}
 	var missing atomic.Int64
@@ -112,7 +99,7 @@ func (t *transport) listen(key string, heard func(string), subscribed func()) (s
 				subscribed()
 			}
 		}
-		if listen := listenOf(r.node); listen != nil {
+		if listen := ListenOf(r.node); listen != nil {
 			stops = append(stops, listen(key, heard, confirmed))
 		}
 	}
@@ -124,7 +111,7 @@ func (t *transport) listen(key string, heard func(string), subscribed func()) (s
 }
 
 // subscribers returns how many nodes confirm their subscriptions.
-func (t *transport) subscribers() (n int) {
+func (t *Transport) subscribers() (n int) {
 	for _, r := range t.routes {
 		if _, is := r.node.(subscriber); is {
 			n++
@@ -133,35 +120,35 @@ func (t *transport) subscribers() (n int) {
 	return n
 }
 
-func (t *transport) now() time.Duration { return t.clock.Since(t.origin) }
+func (t *Transport) now() time.Duration { return t.clock.Since(t.origin) }
 
 // simulated reports whether the clock belongs to package sim/internal/service/bubble, which runs this transport too.
-func (t *transport) simulated() bool {
+func (t *Transport) Simulated() bool {
 	_, is := t.clock.(simhook.Simulated)
 	return is
 }
 
 // Broadcast implements Transport.
-func (t *transport) Broadcast(ctx context.Context, req Request, timeout time.Duration) iter.Seq[Reply] {
-	return func(yield func(Reply) bool) { t.BroadcastWith(ctx, req, timeout, broadcast.Options{})(yield) }
+func (t *Transport) Broadcast(ctx context.Context, req store.Request, timeout time.Duration) iter.Seq[store.Reply] {
+	return func(yield func(store.Reply) bool) { t.BroadcastWith(ctx, req, timeout, broadcast.Options{})(yield) }
 }
 
 var (
-	_ ownTransport    = (*transport)(nil)
-	_ broadcast.Namer = (*transport)(nil)
+	_ broadcast.Transport[store.Request, store.Reply] = (*Transport)(nil)
+	_ broadcast.Namer                                 = (*Transport)(nil)
 )
 
 // BroadcastWith implements broadcast.Transport. Its iterator is for a single use.
-func (t *transport) BroadcastWith(
-	ctx context.Context, req Request, timeout time.Duration, options broadcast.Options,
-) iter.Seq[Reply] {
+func (t *Transport) BroadcastWith(
+	ctx context.Context, req store.Request, timeout time.Duration, options broadcast.Options,
+) iter.Seq[store.Reply] {
 	c := &call{transport: t, ctx: ctx, req: req, timeout: timeout, options: options}
-	c.replies = make([]Reply, 0, len(t.routes))
+	c.replies = make([]store.Reply, 0, len(t.routes))
 	return c.run
 }
 
 // shardsOf names the shards that have key. It is "" if no node is a cluster.
-func (t *transport) shardsOf(key string) (shards string) {
+func (t *Transport) ShardsOf(key string) (shards string) {
 	for _, r := range t.routes {
 		if r.cluster != nil {
 			shards += r.cluster.ShardOf(key)
@@ -171,7 +158,7 @@ func (t *transport) shardsOf(key string) (shards string) {
 }
 
 // mainLanes returns the worker of each node for keys without a shard.
-func (t *transport) mainLanes() (all []gate.Lane) {
+func (t *Transport) MainLanes() (all []gate.Lane) {
 	for _, r := range t.routes {
 		all = append(all, r.main)
 	}
@@ -179,7 +166,7 @@ func (t *transport) mainLanes() (all []gate.Lane) {
 }
 
 // lanesOf returns the worker of each node for key.
-func (t *transport) lanesOf(key string) (all []gate.Lane) {
+func (t *Transport) LanesOf(key string) (all []gate.Lane) {
 	for _, r := range t.routes {
 		all = append(all, r.workerOf(key))
 	}
@@ -187,14 +174,14 @@ func (t *transport) lanesOf(key string) (all []gate.Lane) {
 }
 
 // interrupt ends the waits of all calls but Release, now and in future. Their requests are still sent.
-func (t *transport) interrupt() {
+func (t *Transport) Interrupt() {
 	t.interrupted.Store(true)
-	for _, w := range t.workers() {
+	for _, w := range t.Workers() {
 		w.interrupt()
 	}
 }
 
-func (t *transport) workers() (all []*worker) {
+func (t *Transport) Workers() (all []*worker) {
 	for _, r := range t.routes {
 		all = append(all, r.workers()...)
 	}
@@ -202,14 +189,14 @@ func (t *transport) workers() (all []*worker) {
 }
 
 // Close implements Transport.
-func (t *transport) Close() error {
-	ctx, cancel := clock.WithTimeout(context.Background(), t.clock, closePatience)
+func (t *Transport) Close() error {
+	ctx, cancel := clock.WithTimeout(context.Background(), t.clock, ClosePatience)
 	defer cancel()
 	defer t.endProbes()
 	t.closed.Store(true)
 	var errs []error
 	var late *workerGroup // named already
-	for _, w := range t.workers() {
+	for _, w := range t.Workers() {
 		if w.group == late {
 			continue
 		}
@@ -223,7 +210,7 @@ func (t *transport) Close() error {
 		case <-idle: // both were ready
 		default:
 			late = w.group
-			errs = append(errs, fmt.Errorf("%s: %w, still waiting", t.NodeName(w.route.index), ErrNoAnswer))
+			errs = append(errs, fmt.Errorf("%s: %w, still waiting", t.NodeName(w.Route.index), store.ErrNoAnswer))
 		}
 	}
 	t.awaitSubscriptions(ctx)
@@ -232,12 +219,12 @@ func (t *transport) Close() error {
 
 // awaitSubscriptions waits until the stopped subscriptions have ended, or ctx has. They live in real time, so the wait
 // also ends if the lock has a fake clock that nobody advances.
-func (t *transport) awaitSubscriptions(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, closePatience)
+func (t *Transport) awaitSubscriptions(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, ClosePatience)
 	defer cancel()
 	for _, r := range t.routes {
-		if n, isRedis := r.node.(*redisNode); isRedis {
-			n.subscriptions.awaitStopped(ctx)
+		if n, isRedis := r.node.(interface{ AwaitStopped(context.Context) }); isRedis {
+			n.AwaitStopped(ctx)
 		}
 	}
 }

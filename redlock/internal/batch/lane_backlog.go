@@ -1,7 +1,8 @@
-package redlock
+package batch
 
 import (
 	"container/heap"
+	"driftlock/redlock/store"
 	"slices"
 	"time"
 )
@@ -38,13 +39,13 @@ type ranks [orders]time.Duration
 
 func (it *item) ranks() ranks {
 	switch own := it.options != nil; { // a user's transport has one order, see Lane
-	case !own && it.req.Op == OpAcquire:
+	case !own && it.req.Op == store.OpAcquire:
 		return ranks{forever, forever, forever, forever}
 	case !own:
 		return ranks{it.deadline(), it.deadline(), it.deadline(), forever}
-	case it.req.Op == OpRelease:
+	case it.req.Op == store.OpRelease:
 		return ranks{byDeadline: forever - 1, byChange: 0, byDue: forever}
-	case it.req.Op == OpAcquire:
+	case it.req.Op == store.OpAcquire:
 		return ranks{byDeadline: forever, byChange: 1, byDue: forever}
 	case it.options.Renewal != nil && it.options.Renewal.Early > 0:
 		return ranks{byDeadline: forever, byChange: 2, byDue: it.since + it.options.Renewal.Early}
@@ -63,10 +64,10 @@ type ownerQueue struct {
 
 func (b *backlog) push(it *item) {
 	b.len++
-	if it.req.Op == OpExtend {
+	if it.req.Op == store.OpExtend {
 		b.extends++
 	}
-	if q := b.owners[it.req.holding()]; q != nil {
+	if q := b.owners[holdingOf(it.req)]; q != nil {
 		q.items = append(q.items, *it)
 		for o, rank := range it.ranks() {
 			q.ranks[o] = min(q.ranks[o], rank)
@@ -77,7 +78,7 @@ func (b *backlog) push(it *item) {
 	b.arrived++
 	q := &ownerQueue{first: [1]item{*it}, ranks: it.ranks(), arrival: b.arrived}
 	q.items = q.first[:]
-	put(&b.owners, it.req.holding(), q)
+	Put(&b.owners, holdingOf(it.req), q)
 	for o := range orders {
 		b.rankings[o].order = o
 		heap.Push(&b.rankings[o], q)
@@ -89,7 +90,7 @@ func (b *backlog) promote(now time.Duration) {
 	for b.len > 0 && b.rankings[byDue].owners[0].ranks[byDue] <= now {
 		q := b.rankings[byDue].owners[0]
 		for _, it := range q.items {
-			if it.req.Op == OpExtend {
+			if it.req.Op == store.OpExtend {
 				q.ranks[byDeadline] = min(q.ranks[byDeadline], it.deadline())
 			}
 		}
@@ -131,9 +132,9 @@ func (b *backlog) remove(q *ownerQueue, i int) item {
 		for o := range orders {
 			heap.Remove(&b.rankings[o], q.index[o])
 		}
-		delete(b.owners, it.req.holding())
+		delete(b.owners, holdingOf(it.req))
 	}
-	if it.req.Op == OpExtend {
+	if it.req.Op == store.OpExtend {
 		b.extends--
 	}
 	b.len--
@@ -192,7 +193,7 @@ func (r *ranking) Pop() any {
 }
 
 // put stores a value in a map that may be nil.
-func put[K comparable, V any](m *map[K]V, key K, value V) {
+func Put[K comparable, V any](m *map[K]V, key K, value V) {
 	if *m == nil {
 		*m = map[K]V{}
 	}

@@ -1,13 +1,13 @@
 // Not simulated: the lock in production.
 
-package redlock
+package redisnode
 
 import "github.com/redis/go-redis/v9"
 
 // canSpare reports whether the pool for key can spare a connection for a lock that uses so many already. The pool is
 // the application's: a lock takes at most half of it, and all locks leave a quarter. That of a wrapper is not known.
 // Idle is how many connections need no dial.
-func (n *redisNode) canSpare(key string, used int) (idle int, can bool) {
+func (n *RedisNode) CanSpare(key string, used int) (idle int, can bool) {
 	c, ok := n.clientFor(key).(*redis.Client)
 	if !ok {
 		return 0, false

@@ -1,4 +1,4 @@
-package redlock
+package batch
 
 import "time"
 

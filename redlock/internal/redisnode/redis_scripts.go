@@ -1,11 +1,12 @@
 // Not simulated: the lock in production.
 
-package redlock
+package redisnode
 
 // The Lua scripts that release, extend, and acquire with a fencing token.
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -22,12 +23,12 @@ func newScript(text string) script {
 }
 
 // command returns a call of the script. Args are the number of keys, the keys and the arguments.
-func (s *script) command(byHash bool, args ...any) *command {
+func (s *script) command(byHash bool, args ...any) *Command {
 	call := s.byText
 	if byHash {
 		call = s.byHash
 	}
-	return &command{Cmder: redis.NewCmd(context.Background(), slices.Concat(call, args)...), byHash: byHash}
+	return &Command{Cmder: redis.NewCmd(context.Background(), slices.Concat(call, args)...), byHash: byHash}
 }
 
 const ifHeld = `
@@ -93,23 +94,24 @@ redis.call('set', KEYS[2], fence)
 return {1, fence}`)
 )
 
-// FenceKey returns the key in which a Redis node keeps the highest fencing token that it has
-// accepted for the lock key. It never expires. Delete it only when no resource remembers a
-// token of the lock any more. In a cluster it is in the same slot as key, unless key
-// contains a } but no hash tag. A lock refuses to acquire a name of this form, which would look held forever.
-func FenceKey(key string) string {
-	if _, tag, ok := strings.Cut(key, "{"); ok && strings.IndexByte(tag, '}') > 0 { // it has a hash tag
-		return key + ":fence"
-	}
-	return "{" + key + "}:fence"
-}
-
 // isFenceKey reports whether name is the FenceKey of some key.
-func isFenceKey(name string) bool {
+func IsFenceKey(name string) bool {
 	stem, hasSuffix := strings.CutSuffix(name, ":fence")
 	if !hasSuffix {
 		return false
 	}
 	inBraces := strings.TrimSuffix(strings.TrimPrefix(stem, "{"), "}")
 	return FenceKey(stem) == name || FenceKey(inBraces) == name
+}
+
+// errScriptRefused is in the reply of a server that forbids a script, or a command in it.
+var ErrScriptRefused = errors.New("the server forbids the lock's script, so its keys stay until they expire " +
+	"(allow EVAL, GET, DEL and PEXPIRE)")
+
+// FenceKey implements redlock.FenceKey.
+func FenceKey(key string) string {
+	if _, tag, ok := strings.Cut(key, "{"); ok && strings.IndexByte(tag, '}') > 0 { // it has a hash tag
+		return key + ":fence"
+	}
+	return "{" + key + "}:fence"
 }

@@ -1,13 +1,13 @@
 // Not simulated: the lock in production.
 
-package redlock
-
-// How a node learns when its Redis server has started. Each pipeline with an acquire ends with INFO. A pipeline uses one
-// connection and is never sent twice, so the server process that answers INFO is the one that has executed the acquire.
+package redisnode
 
 import (
 	"cmp"
 	"context"
+	"driftlock/internal/lock/defaults"
+	"driftlock/internal/lock/simhook"
+	"driftlock/redlock/store"
 	"errors"
 	"fmt"
 	"io"
@@ -18,24 +18,24 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
-
-	"driftlock/internal/lock/defaults"
-	"driftlock/internal/lock/simhook"
 )
+
+// How a node learns when its Redis server has started. Each pipeline with an acquire ends with INFO. A pipeline uses one
+// connection and is never sent twice, so the server process that answers INFO is the one that has executed the acquire.
 
 // A lifeQuery asks one server about its life, for the acquires that a batch sends there.
 type lifeQuery struct {
-	server *redisNode // the node itself, or in a cluster a node over one primary
-	cmds   []*command // of the batch; only those that want a life matter
-	known  *Life      // the server's latest life from before the batch was sent
-	infos  []*command
+	server *RedisNode  // the node itself, or in a cluster a node over one primary
+	cmds   []*Command  // of the batch; only those that want a life matter
+	known  *store.Life // the server's latest life from before the batch was sent
+	infos  []*Command
 }
 
-func wantsLife(c *command) bool   { return c.wantsLife }
-func wasExecuted(c *command) bool { return c.wantsLife && c.Err() == nil }
+func wantsLife(c *Command) bool   { return c.wantsLife }
+func wasExecuted(c *Command) bool { return c.wantsLife && c.Err() == nil }
 
 // sentKey returns the key of an acquire as it now stands in the command. A hook may have given it a prefix.
-func (c *command) sentKey() string {
+func (c *Command) sentKey() string {
 	position := 3 // EVAL script count key
 	if _, isSet := c.Cmder.(*redis.BoolCmd); isSet {
 		position = 1
@@ -44,16 +44,16 @@ func (c *command) sentKey() string {
 	return cmp.Or(key, c.key)
 }
 
-func wasRewritten(c *command) bool { return wasExecuted(c) && c.sentKey() != c.key }
+func wasRewritten(c *Command) bool { return wasExecuted(c) && c.sentKey() != c.key }
 
 // sendWithInfo is send, and also sets the life of each command that wants it.
-func (n *redisNode) sendWithInfo(ctx context.Context, cmds []*command) {
+func (n *RedisNode) sendWithInfo(ctx context.Context, cmds []*Command) {
 	queries := n.askAfter(ctx, cmds, cmds)
 
 	// Only now is it known to which shards a hook has sent the keys. To ask late is safe, because a server that has
 	// restarted in between is waited out.
 	if n.cluster != nil && slices.ContainsFunc(cmds, wasRewritten) {
-		executed := slices.DeleteFunc(slices.Clone(cmds), func(c *command) bool { return !wasExecuted(c) })
+		executed := slices.DeleteFunc(slices.Clone(cmds), func(c *Command) bool { return !wasExecuted(c) })
 		queries = n.askAfter(ctx, nil, executed)
 	}
 	for i := range queries {
@@ -62,7 +62,7 @@ func (n *redisNode) sendWithInfo(ctx context.Context, cmds []*command) {
 }
 
 // askAfter sends a batch, and at its end the queries for the servers of cmds.
-func (n *redisNode) askAfter(ctx context.Context, batch, cmds []*command) []lifeQuery {
+func (n *RedisNode) askAfter(ctx context.Context, batch, cmds []*Command) []lifeQuery {
 	queries, err := n.queriesFor(ctx, cmds)
 	if err != nil { // the batch might load the map of slots after all, and its acquires would then count unchecked
 		setErrors(cmds, err)
@@ -80,7 +80,7 @@ func (n *redisNode) askAfter(ctx context.Context, batch, cmds []*command) []life
 }
 
 // queriesFor returns a query for each server that gets an acquire, unless that server never tells its life.
-func (n *redisNode) queriesFor(ctx context.Context, cmds []*command) (all []lifeQuery, err error) {
+func (n *RedisNode) queriesFor(ctx context.Context, cmds []*Command) (all []lifeQuery, err error) {
 	switch {
 	case !slices.ContainsFunc(cmds, wantsLife) || !mayAskForInfo():
 	case n.cluster == nil:
@@ -93,7 +93,7 @@ func (n *redisNode) queriesFor(ctx context.Context, cmds []*command) (all []life
 
 // queriesByShard sorts the acquires by their primary. A batch normally has only one, but not behind a wrapper of the
 // node, or while the lock's first calls wait for the map of slots. It fails if the client can't load that map.
-func (n *redisNode) queriesByShard(ctx context.Context, cmds []*command) (all []lifeQuery, _ error) {
+func (n *RedisNode) queriesByShard(ctx context.Context, cmds []*Command) (all []lifeQuery, _ error) {
 	for _, c := range cmds {
 		if !c.wantsLife {
 			continue
@@ -106,7 +106,7 @@ func (n *redisNode) queriesByShard(ctx context.Context, cmds []*command) (all []
 		i := slices.IndexFunc(all, func(q lifeQuery) bool { return q.server.shard == addr })
 		if i < 0 {
 			i = len(all)
-			all = append(all, lifeQuery{server: &redisNode{client: primary, life: lifeCacheOf(primary), shard: addr}})
+			all = append(all, lifeQuery{server: &RedisNode{client: primary, life: LifeCacheOf(primary), shard: addr}})
 		}
 		all[i].cmds = append(all[i].cmds, c)
 	}
@@ -114,11 +114,11 @@ func (n *redisNode) queriesByShard(ctx context.Context, cmds []*command) (all []
 }
 
 // infosBeside returns the commands that ask the server of c about its life.
-func (n *redisNode) infosBeside(c *command, known *Life) []*command {
+func (n *RedisNode) infosBeside(c *Command, known *store.Life) []*Command {
 	if known != nil { // a new run ID is then proof enough of a restart
-		return []*command{n.infoBeside(c, "server")}
+		return []*Command{n.infoBeside(c, "server")}
 	}
-	infos := []*command{n.infoBeside(c, "server"), n.infoBeside(c, "persistence")}
+	infos := []*Command{n.infoBeside(c, "server"), n.infoBeside(c, "persistence")}
 	if simhook.InSimulation() { // the next section serves only a warning, and a simulation logs none
 		return infos
 	}
@@ -127,23 +127,23 @@ func (n *redisNode) infosBeside(c *command, known *Life) []*command {
 
 // infoBeside returns an INFO that goes where c goes. A cluster client would send a plain one to any shard, and the
 // primary's own client would bypass the user's hooks. But a script follows its key.
-func (n *redisNode) infoBeside(c *command, section string) *command {
+func (n *RedisNode) infoBeside(c *Command, section string) *Command {
 	if n.cluster == nil {
 		return newInfo(section)
 	}
 	const script = "return redis.call('info', ARGV[1])"
-	return &command{Cmder: redis.NewStringCmd(context.Background(), "eval", script, 1, c.key, section)}
+	return &Command{Cmder: redis.NewStringCmd(context.Background(), "eval", script, 1, c.key, section)}
 }
 
-func newInfo(section string) *command {
-	return &command{Cmder: redis.NewStringCmd(context.Background(), "info", section)}
+func newInfo(section string) *Command {
+	return &Command{Cmder: redis.NewStringCmd(context.Background(), "info", section)}
 }
 
 // text returns the answer to an INFO, or "" if it has failed.
-func (c *command) text() string { return c.Cmder.(*redis.StringCmd).Val() }
+func (c *Command) text() string { return c.Cmder.(*redis.StringCmd).Val() }
 
 // conclude gives each acquire that the server has executed the life of that server, or else an error.
-func (n *redisNode) conclude(ctx context.Context, q *lifeQuery) {
+func (n *RedisNode) conclude(ctx context.Context, q *lifeQuery) {
 	executed := slices.IndexFunc(q.cmds, wasExecuted)
 	if executed < 0 { // a server that is still loading its snapshot refuses each acquire, and has not counted its keys yet
 		return
@@ -152,7 +152,7 @@ func (n *redisNode) conclude(ctx context.Context, q *lifeQuery) {
 		q.infos = n.infosBeside(q.cmds[executed], q.known)
 		n.send(ctx, q.infos)
 	}
-	life, err := q.learnLife(ctx, n.life.since)
+	life, err := q.learnLife(ctx, n.life.Since)
 	for _, c := range q.cmds {
 		if wasExecuted(c) {
 			c.life = life
@@ -163,7 +163,7 @@ func (n *redisNode) conclude(ctx context.Context, q *lifeQuery) {
 
 // learnLife reads the answers to INFO. It returns nil if the server does not tell its life, and an error if it would
 // have, because an acquire must not count then. Since is when the first node was built on the user's client.
-func (q *lifeQuery) learnLife(ctx context.Context, since time.Time) (*Life, error) {
+func (q *lifeQuery) learnLife(ctx context.Context, since time.Time) (*store.Life, error) {
 	server, known := q.server, q.known
 	var text string
 	for _, info := range q.infos {
@@ -202,14 +202,14 @@ func (q *lifeQuery) learnLife(ctx context.Context, since time.Time) (*Life, erro
 
 // beganLongAfter reports whether a server has started over a minute after its client's first lock was built. It is then
 // hardly a new installation, even if the client has never asked it.
-func beganLongAfter(life *Life, since time.Time) bool {
+func beganLongAfter(life *store.Life, since time.Time) bool {
 	return !since.IsZero() && time.Since(since)-max(life.Uptime, 0) > defaults.LongestRestartWait
 }
 
 // isOtherThan reports whether the server says that it has another run ID.
-func (n *redisNode) isOtherThan(ctx context.Context, runID string) bool {
+func (n *RedisNode) isOtherThan(ctx context.Context, runID string) bool {
 	info := newInfo("server")
-	n.send(ctx, []*command{info})
+	n.send(ctx, []*Command{info})
 	own := infoField(info.text(), "run_id")
 	return own != "" && own != runID
 }
@@ -231,19 +231,19 @@ func (q *lifeQuery) noteSilence(flaw error) {
 // miniredisRefusal is how miniredis answers INFO. A unit test needs no warning.
 const miniredisRefusal = "section (server) is not supported"
 
-func (n *redisNode) warnOfBlindness(why error) {
+func (n *RedisNode) warnOfBlindness(why error) {
 	const message = "lock can't see restarts of this server, so a crash can give two holders: " +
 		"allow INFO (in a cluster, also in scripts), or accept that with WithRestartWait(0)"
-	warnOnce(message, n.Name(), why)
+	WarnOnce(message, n.Name(), why)
 }
 
 // warnOfEviction reads the text of INFO. Without a limit on its memory, a server evicts nothing.
-func (n *redisNode) warnOfEviction(info string) {
+func (n *RedisNode) warnOfEviction(info string) {
 	policy := infoField(info, "maxmemory_policy")
 	mayEvict := policy != "" && policy != "noeviction" && isAboveZero(info, "maxmemory")
 	if mayEvict {
 		const message = "this server may evict a held lock when its memory is full, which gives two holders: use noeviction"
-		warnOnce(message, n.Name(), errors.New("maxmemory-policy is "+policy))
+		WarnOnce(message, n.Name(), errors.New("maxmemory-policy is "+policy))
 	}
 }
 
@@ -263,7 +263,7 @@ var (
 )
 
 // parseLife reads the text of INFO. Shard is "" unless the server is known to be a primary of a cluster.
-func parseLife(info, shard string) (*Life, error) {
+func parseLife(info, shard string) (*store.Life, error) {
 	id := infoField(info, "run_id")
 	seconds, err := strconv.ParseInt(infoField(info, "uptime_in_seconds"), 10, 32)
 	switch {
@@ -272,7 +272,7 @@ func parseLife(info, shard string) (*Life, error) {
 	case shard == "" && strings.Contains(info, "_mode:cluster"): // any shard may have answered
 		return nil, errHiddenCluster
 	}
-	return &Life{
+	return &store.Life{
 		ID:        id,
 		Shard:     shard,
 		Uptime:    time.Duration(seconds-1) * time.Second, // Redis subtracts whole seconds: 0.9 to 1.0 makes 1
@@ -291,13 +291,13 @@ func isAboveZero(info, name string) bool { return strings.TrimLeft(infoField(inf
 
 // isDurable reports whether the server's start has cost it no key: it has been a replica since, or it says that it
 // writes each key to disk before it answers. Most users may not ask for that.
-func (n *redisNode) isDurable(ctx context.Context, runID string) bool {
+func (n *RedisNode) isDurable(ctx context.Context, runID string) bool {
 	if simulated := simhook.CurrentServers(); simulated != nil {
 		return simulated.IsDurable(runID)
 	}
 	get := redis.NewMapStringStringCmd(context.Background(), "config", "get", "*append*")
 	info := newInfo("all")
-	n.send(ctx, []*command{{Cmder: get}, info})
+	n.send(ctx, []*Command{{Cmder: get}, info})
 	text := info.text()
 	mayHaveImported := strings.Contains(text, "cmdstat_cluster|migration:") // Redis counts imported slots as replication
 	switch {
@@ -310,4 +310,13 @@ func (n *redisNode) isDurable(ctx context.Context, runID string) bool {
 	}
 	config := get.Val()
 	return config["appendonly"] == "yes" && config["appendfsync"] == "always" && config["no-appendfsync-on-rewrite"] != "yes"
+}
+
+// mayAskForInfo is false in a simulation, except on a machine whose scenario allows it. Saved failures name the commands
+// of their runs.
+func mayAskForInfo() bool {
+	if servers := simhook.CurrentServers(); servers != nil {
+		return servers.TellStart()
+	}
+	return !simhook.InSimulation()
 }

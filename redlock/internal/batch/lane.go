@@ -1,4 +1,18 @@
-package redlock
+package batch
+
+import (
+	"cmp"
+	"driftlock/internal/lock/broadcast"
+	"driftlock/internal/lock/defaults"
+	"driftlock/redlock/internal/batchsize"
+	"driftlock/redlock/store"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+)
 
 // In which order does a client talk to a node? A lock asks all nodes and goes on when a
 // quorum has answered. So its release could overtake its own acquire on the way to a slow
@@ -7,19 +21,6 @@ package redlock
 //
 // A Lane only decides. Its driver keeps the time, sends and waits, so production and the
 // simulator run the same code.
-
-import (
-	"cmp"
-	"errors"
-	"fmt"
-	"maps"
-	"math"
-	"slices"
-	"time"
-
-	"driftlock/internal/lock/broadcast"
-	"driftlock/redlock/internal/batchsize"
-)
 
 // firstBackoff is how long a lane waits before it sends an unconfirmed release again.
 const firstBackoff = 10 * time.Millisecond
@@ -102,20 +103,20 @@ type Lane struct {
 // waiting. Receive must neither block nor call the lane.
 //
 // Receiver is exported for the simulator. It may change in any release.
-type Receiver interface{ Receive(Reply) }
+type Receiver interface{ Receive(store.Reply) }
 
 // errBehind is the reply to a request that waited behind a batch without an answer.
-var errBehind = fmt.Errorf("%w: the server did not answer the request before it", ErrUnsent)
+var errBehind = fmt.Errorf("%w: the server did not answer the request before it", store.ErrUnsent)
 
 // errRecalled is the reply to a request that a later one has made needless, such as an acquire that was
 // released before it was sent.
-var errRecalled = fmt.Errorf("%w: it was released first", ErrUnsent)
+var errRecalled = fmt.Errorf("%w: it was released first", store.ErrUnsent)
 
 // errBacklog is the reply to a request whose time ran out behind others that the node was answering.
-var errBacklog = fmt.Errorf("%w: %w", ErrUnsent, ErrOverloaded)
+var errBacklog = fmt.Errorf("%w: %w", store.ErrUnsent, store.ErrOverloaded)
 
 // errSilentConnection is the reply to the requests of a batch that was abandoned.
-var errSilentConnection = fmt.Errorf("%w on this connection, though the server answers on another", ErrNoAnswer)
+var errSilentConnection = fmt.Errorf("%w on this connection, though the server answers on another", store.ErrNoAnswer)
 
 // Push queues req. The caller must not change req until to has the reply. The lane does not
 // send it after wait has passed, unless it is a release.
@@ -124,33 +125,33 @@ var errSilentConnection = fmt.Errorf("%w on this connection, though the server a
 // present one has taken as long as wait. The caller should then wait for the node only if
 // the others are no quorum. While no batch is in flight, an extend or a release is never
 // stuck, because the node may be back.
-func (l *Lane) Push(now time.Duration, req *Request, wait time.Duration, to Receiver) (stuck bool) {
-	it := item{req: req, since: now, until: now + min(wait, maxTTL), to: to} // the sum must not overflow
+func (l *Lane) Push(now time.Duration, req *store.Request, wait time.Duration, to Receiver) (stuck bool) {
+	it := item{req: req, since: now, until: now + min(wait, defaults.MaxTTL), to: to} // the sum must not overflow
 	if own, ok := to.(broadcast.Receiver); ok && own.Options().QueueLimit > 0 {
 		it.options = own.Options()
-		it.until = now + min(it.options.QueueLimit, maxTTL)
+		it.until = now + min(it.options.QueueLimit, defaults.MaxTTL)
 	}
 	if b := it.backfill(); b != nil && b.Nodes>>l.Node&1 == 0 {
-		l.answer(now, it, Reply{Err: errRecalled})
+		l.answer(now, it, store.Reply{Err: errRecalled})
 		return false
 	}
-	if req.Op == OpRelease {
+	if req.Op == store.OpRelease {
 		it.until = forever
 		l.cancelAcquire(now, req)
 		l.dropSuperseded(now, &it) // first, or it would overtake other releases from the place of an extend
 		if l.takeUnsent(req) {
-			l.answer(now, it, Reply{Status: Gone})
+			l.answer(now, it, store.Reply{Status: store.Gone})
 			return false
 		}
 	}
 	l.waiting = append(l.waiting, it)
 	l.spill(now)
 	stuck = len(l.batch) > 0 && (l.unanswered || now-l.since >= wait)
-	if l.kept() > l.sweepAt+few {
+	if l.Kept() > l.sweepAt+few {
 		l.sweep(now, stuck)
-		l.sweepAt = 2 * l.kept()
+		l.sweepAt = 2 * l.Kept()
 	}
-	return stuck || l.unanswered && req.Op == OpAcquire
+	return stuck || l.unanswered && req.Op == store.OpAcquire
 }
 
 func (l *Lane) batchLimit() int { return cmp.Or(l.limit, batchsize.Default) }
@@ -169,7 +170,7 @@ func (l *Lane) spill(now time.Duration) {
 			it.until = max(it.until, now+it.req.TTL)
 		}
 		l.backlog.push(it)
-		if it.req.Op == OpExtend { // afterwards, so that the owner keeps its place
+		if it.req.Op == store.OpExtend { // afterwards, so that the owner keeps its place
 			l.dropSuperseded(now, it)
 		}
 	}
@@ -178,10 +179,10 @@ func (l *Lane) spill(now time.Duration) {
 
 // dropSuperseded takes the requests out of the backlog that a later one has made needless.
 func (l *Lane) dropSuperseded(now time.Duration, by *item) {
-	q := l.backlog.owners[by.req.holding()]
+	q := l.backlog.owners[holdingOf(by.req)]
 	for i := 0; q != nil && i < len(q.items); {
 		if by.supersedes(&q.items[i]) {
-			l.answer(now, l.backlog.remove(q, i), Reply{Err: errRecalled})
+			l.answer(now, l.backlog.remove(q, i), store.Reply{Err: errRecalled})
 		} else {
 			i++
 		}
@@ -202,12 +203,12 @@ func (l *Lane) pending() []item {
 
 // cancelAcquire takes the acquire of a release out of waiting, if it is there. The lane then
 // notes it as unsent: there is nothing to release.
-func (l *Lane) cancelAcquire(now time.Duration, release *Request) {
+func (l *Lane) cancelAcquire(now time.Duration, release *store.Request) {
 	for i := len(l.waiting) - 1; i >= 0; i-- { // most callers release what they acquired last
 		it := l.waiting[i]
-		if it.isAttempt() && it.req.holding() == release.holding() {
+		if it.isAttempt() && holdingOf(it.req) == holdingOf(release) {
 			l.waiting = slices.Delete(l.waiting, i, i+1)
-			l.answer(now, it, Reply{Err: errRecalled})
+			l.answer(now, it, store.Reply{Err: errRecalled})
 			return
 		}
 	}
@@ -215,12 +216,12 @@ func (l *Lane) cancelAcquire(now time.Duration, release *Request) {
 
 // takeUnsent reports whether req is a release whose acquire was never executed, and forgets
 // that acquire.
-func (l *Lane) takeUnsent(req *Request) bool {
-	if len(l.unsent) == 0 || req.Op != OpRelease {
+func (l *Lane) takeUnsent(req *store.Request) bool {
+	if len(l.unsent) == 0 || req.Op != store.OpRelease {
 		return false
 	}
-	_, ok := l.unsent[req.holding()]
-	delete(l.unsent, req.holding())
+	_, ok := l.unsent[holdingOf(req)]
+	delete(l.unsent, holdingOf(req))
 	return ok
 }
 
@@ -249,7 +250,7 @@ func (l *Lane) Retry() (at time.Duration, ok bool) {
 
 // Take returns the next batch, or nil if there is none. The driver must settle a batch
 // before it takes another.
-func (l *Lane) Take(now time.Duration) (reqs []*Request) {
+func (l *Lane) Take(now time.Duration) (reqs []*store.Request) {
 	if !l.Ready(now) {
 		return nil
 	}
@@ -270,7 +271,7 @@ func (l *Lane) Take(now time.Duration) (reqs []*Request) {
 	l.waiting = slices.Delete(l.waiting, 0, n)
 	for l.backlog.len > 0 && len(l.batch) < limit {
 		if it := l.backlog.pop(now); l.backlog.extends >= limit && it.hopeless(now, l.took) {
-			l.answer(now, it, Reply{Err: errBacklog})
+			l.answer(now, it, store.Reply{Err: errBacklog})
 		} else {
 			l.admit(now, it, errBacklog)
 		}
@@ -285,7 +286,7 @@ func (l *Lane) Take(now time.Duration) (reqs []*Request) {
 // load admits items from the front of a queue until the batch has that size. It returns how many it took.
 func (l *Lane) load(queue []item, now time.Duration, size int) (n int) {
 	for ; n < len(queue) && len(l.batch) < size; n++ {
-		l.admit(now, queue[n], ErrUnsent)
+		l.admit(now, queue[n], store.ErrUnsent)
 	}
 	return n
 }
@@ -295,13 +296,13 @@ func (l *Lane) admit(now time.Duration, it item, ifLate error) {
 	switch backfill := it.backfill(); {
 	case l.refuseIfLate(now, it, ifLate):
 	case l.takeUnsent(it.req):
-		l.answer(now, it, Reply{Status: Gone})
+		l.answer(now, it, store.Reply{Status: store.Gone})
 	case backfill == nil:
 		l.batch = append(l.batch, it)
 	case backfill.Held.Err() != nil: // the release may have left already
-		l.answer(now, it, Reply{Err: errRecalled})
+		l.answer(now, it, store.Reply{Err: errRecalled})
 	default:
-		delete(l.unsent, it.req.holding()) // now there is something to release
+		delete(l.unsent, holdingOf(it.req)) // now there is something to release
 		l.batch = append(l.batch, it)
 	}
 }
@@ -309,7 +310,7 @@ func (l *Lane) admit(now time.Duration, it item, ifLate error) {
 // abandon ends the batch in flight without an answer. The node works, so the requests behind it stay.
 func (l *Lane) abandon(now time.Duration, why error) {
 	for _, it := range l.batch {
-		l.answer(now, it, Reply{Err: why})
+		l.answer(now, it, store.Reply{Err: why})
 	}
 	l.batch, l.unanswered, l.retry = nil, false, now
 }
@@ -317,7 +318,7 @@ func (l *Lane) abandon(now time.Duration, why error) {
 // Settle takes the replies to the batch that is in flight, in the order of its requests.
 // A reply that is missing, or has neither a status nor an error, means that the node gave no
 // answer.
-func (l *Lane) Settle(now time.Duration, replies []Reply) {
+func (l *Lane) Settle(now time.Duration, replies []store.Reply) {
 	if len(l.batch) == 0 {
 		return
 	}
@@ -326,17 +327,17 @@ func (l *Lane) Settle(now time.Duration, replies []Reply) {
 	executed := false
 	l.unanswered, l.took = true, now-l.since
 	for i, it := range l.batch {
-		var r Reply
+		var r store.Reply
 		if i < len(replies) {
 			r = replies[i]
 		}
-		if r.Status != Failed {
+		if r.Status != store.Failed {
 			r.Err, executed = nil, true
 		} else {
-			r.Err = cmp.Or(r.Err, ErrNoAnswer)
+			r.Err = cmp.Or(r.Err, store.ErrNoAnswer)
 		}
 		last = r.Err
-		l.unanswered = l.unanswered && isUnanswered(r.Err)
+		l.unanswered = l.unanswered && IsUnanswered(r.Err)
 		l.answer(now, it, r)
 	}
 	if l.unanswered {
@@ -355,21 +356,23 @@ func (l *Lane) Settle(now time.Duration, replies []Reply) {
 }
 
 // isUnanswered reports whether a request has failed without an error reply of the node.
-func isUnanswered(err error) bool { return errors.Is(err, ErrNoAnswer) || errors.Is(err, ErrUnsent) }
+func IsUnanswered(err error) bool {
+	return errors.Is(err, store.ErrNoAnswer) || errors.Is(err, store.ErrUnsent)
+}
 
 // failWaiting fails everything that waits behind a batch that failed with why.
 func (l *Lane) failWaiting(now time.Duration, why error) {
 	behind := errBehind
-	if errors.Is(why, ErrUnsent) {
+	if errors.Is(why, store.ErrUnsent) {
 		behind = why // for the same reason
-	} else if why != ErrNoAnswer { // there is more to say than errBehind does
+	} else if why != store.ErrNoAnswer { // there is more to say than errBehind does
 		behind = fmt.Errorf("%w: %w", errBehind, why)
 	}
 	fail := func(it item) {
-		r := Reply{Err: behind}
+		r := store.Reply{Err: behind}
 		if l.takeUnsent(it.req) {
-			r = Reply{Status: Gone}
-		} else if it.req.Op == OpRelease {
+			r = store.Reply{Status: store.Gone}
+		} else if it.req.Op == store.OpRelease {
 			r.Err = why // it is not lost: it will be sent again
 		}
 		l.answer(now, it, r)
@@ -385,22 +388,24 @@ func (l *Lane) failWaiting(now time.Duration, why error) {
 }
 
 // answer passes a reply on, and remembers what follows from it for the release.
-func (l *Lane) answer(now time.Duration, it item, r Reply) {
+func (l *Lane) answer(now time.Duration, it item, r store.Reply) {
 	switch {
-	case r.Err == nil && it.req.Op == OpRelease:
+	case r.Err == nil && it.req.Op == store.OpRelease:
 		l.lateSets.noteRelease(now, it.req, r.Status)
-		if r.Status == Done && it.options != nil && it.options.Probation>>l.Node&1 == 1 {
-			r.Status = Gone
+		if r.Status == store.Done && it.options != nil && it.options.Probation>>l.Node&1 == 1 {
+			r.Status = store.Gone
 		}
 	case r.Err == nil:
-		it.req.lives.note(l.Node, r.Life)
+		if it.req.Lives != nil {
+			it.req.Lives.NoteLife(l.Node, r.Life)
+		}
 		l.recordCoverage(it, r.Status)
 		l.confirm(it, r.Status)
-	case it.isAttempt() && errors.Is(r.Err, ErrUnsent):
-		put(&l.unsent, it.req.holding(), it.until+it.req.TTL)
-	case it.req.Op == OpAcquire && it.options != nil && mayArriveLate(r.Err):
+	case it.isAttempt() && errors.Is(r.Err, store.ErrUnsent):
+		Put(&l.unsent, holdingOf(it.req), it.until+it.req.TTL)
+	case it.req.Op == store.OpAcquire && it.options != nil && MayArriveLate(r.Err):
 		l.lateSets.noteUnanswered(now, it.req)
-	case it.req.Op == OpRelease:
+	case it.req.Op == store.OpRelease:
 		l.sendAgain(now, it, r.Err)
 	}
 	if it.to != nil {
@@ -420,18 +425,20 @@ func (l *Lane) sendAgain(now time.Duration, release item, why error) {
 		again.Plea = ""
 		release.req = &again
 	}
-	if isUnanswered(why) {
+	if IsUnanswered(why) {
 		l.unconfirmed = append(l.unconfirmed, release)
 	} else {
 		l.refusals.add(now, release)
 	}
 }
 
-func mayArriveLate(err error) bool { return errors.Is(err, ErrNoAnswer) && !errors.Is(err, ErrUnsent) }
+func MayArriveLate(err error) bool {
+	return errors.Is(err, store.ErrNoAnswer) && !errors.Is(err, store.ErrUnsent)
+}
 
 // recordCoverage records whether the node has the key of an acquire or extend.
-func (l *Lane) recordCoverage(it item, answer Status) {
-	hasKey := answer == Done || answer == Ours
+func (l *Lane) recordCoverage(it item, answer store.Status) {
+	hasKey := answer == store.Done || answer == store.Ours
 	if it.options != nil && it.options.Coverage != nil {
 		it.options.Coverage.Record(l.Node, hasKey)
 	}
@@ -441,9 +448,9 @@ func (l *Lane) recordCoverage(it item, answer Status) {
 }
 
 // confirm notes the yes to a backfill or an extend.
-func (l *Lane) confirm(it item, answer Status) {
+func (l *Lane) confirm(it item, answer store.Status) {
 	switch {
-	case answer != Done || it.options == nil:
+	case answer != store.Done || it.options == nil:
 	case it.options.Backfill != nil:
 		l.lateSets.noteBackfill(it.req)
 	case it.options.Renewal != nil && it.options.Renewal.Votes != nil:
@@ -454,14 +461,14 @@ func (l *Lane) confirm(it item, answer Status) {
 // refuseIfLate reports whether it is too late to send an item, and if so tells its caller.
 func (l *Lane) refuseIfLate(now time.Duration, it item, why error) bool {
 	// Among releases, only one that is sent again can be late. Its caller has a reply already.
-	if it.until <= now && it.req.Op != OpRelease {
-		l.answer(now, it, Reply{Err: why})
+	if it.until <= now && it.req.Op != store.OpRelease {
+		l.answer(now, it, store.Reply{Err: why})
 	}
 	return it.until <= now
 }
 
 // kept returns how many things the lane remembers besides the batch that is in flight.
-func (l *Lane) kept() int {
+func (l *Lane) Kept() int {
 	return l.queued() + len(l.unconfirmed) + l.refusals.len() + len(l.unsent) + len(l.lateSets.suspects)
 }
 
@@ -469,7 +476,7 @@ func (l *Lane) kept() int {
 func (l *Lane) sweep(now time.Duration, stuck bool) {
 	maps.DeleteFunc(l.unsent, func(_ holding, until time.Duration) bool { return until <= now })
 	maps.DeleteFunc(l.lateSets.suspects, func(_ holding, s suspect) bool { return s.until <= now })
-	why := ErrUnsent
+	why := store.ErrUnsent
 	if l.backlog.len > 0 && !stuck {
 		why = errBacklog
 	}

@@ -1,10 +1,10 @@
 // Not simulated: the lock in production.
 
-package redlock
-
-// What a process remembers of its Redis servers beyond one lock, because a program may build a lock for each request.
+package redisnode
 
 import (
+	"driftlock/internal/lock/simhook"
+	"driftlock/redlock/store"
 	"log/slog"
 	"runtime"
 	"sync"
@@ -13,15 +13,15 @@ import (
 	"weak"
 
 	"github.com/redis/go-redis/v9"
-
-	"driftlock/internal/lock/simhook"
 )
+
+// What a process remembers of its Redis servers beyond one lock, because a program may build a lock for each request.
 
 // A lifeCache is what the nodes over one client have learned from INFO.
 type lifeCache struct {
-	since  time.Time            // when the first of them was built; zero in a simulation
-	latest atomic.Pointer[Life] // nil until the server has told its run ID
-	isMute atomic.Bool          // it will not tell it, because of an ACL, or because it is a proxy, a cluster or a fake
+	Since  time.Time                  // when the first of them was built; zero in a simulation
+	latest atomic.Pointer[store.Life] // nil until the server has told its run ID
+	isMute atomic.Bool                // it will not tell it, because of an ACL, or because it is a proxy, a cluster or a fake
 }
 
 // lifeCaches has a *lifeCache for each client. The key is a weak pointer to the client's options, which a wrapper that
@@ -29,8 +29,8 @@ type lifeCache struct {
 var lifeCaches sync.Map
 
 // lifeCacheOf returns the cache that the nodes over a client share, or a new one if a wrapper hides the client.
-func lifeCacheOf(client redis.UniversalClient) *lifeCache {
-	if isNil(client) || simhook.InSimulation() {
+func LifeCacheOf(client redis.UniversalClient) *lifeCache {
+	if IsNil(client) || simhook.InSimulation() {
 		return new(lifeCache)
 	}
 	switch c := client.(type) {
@@ -39,14 +39,14 @@ func lifeCacheOf(client redis.UniversalClient) *lifeCache {
 	case interface{ Options() *redis.ClusterOptions }:
 		return lifeCacheFor(c.Options())
 	}
-	return &lifeCache{since: time.Now()}
+	return &lifeCache{Since: time.Now()}
 }
 
 func lifeCacheFor[Options any](options *Options) *lifeCache {
 	key := any(weak.Make(options))
 	cache, isKnown := lifeCaches.Load(key)
 	if !isKnown {
-		cache, isKnown = lifeCaches.LoadOrStore(key, &lifeCache{since: time.Now()})
+		cache, isKnown = lifeCaches.LoadOrStore(key, &lifeCache{Since: time.Now()})
 	}
 	if !isKnown {
 		runtime.AddCleanup(options, lifeCaches.Delete, key)
@@ -58,14 +58,14 @@ func lifeCacheFor[Options any](options *Options) *lifeCache {
 type warning struct{ message, node string }
 
 // warnings has each warning that this process has logged.
-var warnings sync.Map
+var Warnings sync.Map
 
 // warnOnce logs a message once for each server.
-func warnOnce(message, node string, why error) {
+func WarnOnce(message, node string, why error) {
 	if simhook.InSimulation() {
 		return
 	}
-	if _, wasLogged := warnings.LoadOrStore(warning{message, node}, true); !wasLogged {
+	if _, wasLogged := Warnings.LoadOrStore(warning{message, node}, true); !wasLogged {
 		slog.Warn(message, "node", node, "err", why)
 	}
 }

@@ -1,6 +1,9 @@
-package redlock
+package batch
 
-import "time"
+import (
+	"driftlock/redlock/store"
+	"time"
+)
 
 const (
 	lateSetWindow       = 2 * time.Minute // TCP's maximum segment lifetime
@@ -25,38 +28,38 @@ type suspect struct {
 }
 
 // noteUnanswered notes an acquire that got no answer.
-func (s *lateSets) noteUnanswered(now time.Duration, acquire *Request) {
-	h := acquire.holding()
-	put(&s.suspects, h, suspect{until: now + min(acquire.TTL, lateSetWindow), sets: s.suspects[h].sets + 1})
+func (s *lateSets) noteUnanswered(now time.Duration, acquire *store.Request) {
+	h := holdingOf(acquire)
+	Put(&s.suspects, h, suspect{until: now + min(acquire.TTL, lateSetWindow), sets: s.suspects[h].sets + 1})
 	s.backoff = firstLateSetCheck
 	s.check = min(s.check, now+s.backoff)
 }
 
 // noteBackfill notes that a backfill has set the key. To delete that key says nothing about an earlier SET.
-func (s *lateSets) noteBackfill(backfill *Request) {
-	if owner, suspected := s.suspects[backfill.holding()]; suspected {
+func (s *lateSets) noteBackfill(backfill *store.Request) {
+	if owner, suspected := s.suspects[holdingOf(backfill)]; suspected {
 		owner.sets++
-		s.suspects[backfill.holding()] = owner
+		s.suspects[holdingOf(backfill)] = owner
 	}
 }
 
 // noteRelease notes a node's answer to a release.
-func (s *lateSets) noteRelease(now time.Duration, release *Request, answer Status) {
-	owner, suspected := s.suspects[release.holding()]
+func (s *lateSets) noteRelease(now time.Duration, release *store.Request, answer store.Status) {
+	owner, suspected := s.suspects[holdingOf(release)]
 	if !suspected {
 		return
 	}
 	if len(s.releases) == 0 {
 		s.check = now + s.backoff
 	}
-	if answer == Done {
+	if answer == store.Done {
 		owner.sets--
 	}
 	if owner.sets == 0 || owner.until <= s.check {
-		delete(s.suspects, release.holding())
+		delete(s.suspects, holdingOf(release))
 		return
 	}
-	s.suspects[release.holding()] = owner
+	s.suspects[holdingOf(release)] = owner
 	again := *release // the caller has its reply, and may reuse the request
 	again.Plea = ""
 	again.Wake = true // others may be waiting for the key of the late SET

@@ -1,6 +1,16 @@
 // Not simulated: the lock in production.
 
-package redlock
+package batch
+
+import (
+	"driftlock/redlock/internal/batchsize"
+	"driftlock/redlock/store"
+	"maps"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+)
 
 // A lane has one batch in flight, so a request may wait for another caller's round trip. With WithSideLanes, and while
 // a Redis server has few requests, such a request takes a side lane instead, and so another connection of the pool.
@@ -11,16 +21,6 @@ package redlock
 //     So one backlog orders them, and the gate judges the capacity by the main lane alone.
 //   - Failures. A side lane that has nothing more to send passes on to the main lane what it remembers. Only the main
 //     lane waits with releases for a server that is down.
-
-import (
-	"maps"
-	"runtime"
-	"slices"
-	"sync"
-	"time"
-
-	"driftlock/redlock/internal/batchsize"
-)
 
 const (
 	// loneRequestCost is about the processor time of a request that has a round trip to itself.
@@ -68,9 +68,9 @@ func newWorkerGroup(r *route, nodes int) *workerGroup {
 func (g *workerGroup) inUse() []*worker { return append([]*worker{g.main}, g.busy...) }
 
 // choose returns the worker for a request. The caller holds mu.
-func (g *workerGroup) choose(now time.Duration, req *Request, timeout time.Duration) *worker {
+func (g *workerGroup) choose(now time.Duration, req *store.Request, timeout time.Duration) *worker {
 	main := g.main
-	if !main.route.transport.hasSideLanes.Load() {
+	if !main.Route.transport.HasSideLanes.Load() {
 		return main
 	}
 	requests := 1 + main.lane.requests()
@@ -91,7 +91,7 @@ func (g *workerGroup) choose(now time.Duration, req *Request, timeout time.Durat
 		requests += side.lane.requests()
 	}
 	g.crowd = max(g.crowd, requests)
-	if sameKey != nil && requests <= main.size.Least {
+	if sameKey != nil && requests <= main.Size.Least {
 		if _, hasOwner := main.lane.has(req); !hasOwner {
 			return sameKey
 		}
@@ -109,26 +109,26 @@ func (g *workerGroup) choose(now time.Duration, req *Request, timeout time.Durat
 // mostForSideLanes returns how many requests the process can send one by one in a round trip. More are faster in
 // batches. It is 0 for a node that is not Redis, which must not get two batches at once.
 func (g *workerGroup) mostForSideLanes() int {
-	if g.main.route.redis == nil || g.distance == 0 {
+	if g.main.Route.Redis == nil || g.distance == 0 {
 		return 0
 	}
 	most := g.distance / g.cost
 	if jitter := 2 * g.distance; g.usual > jitter { // this process or the server is short of processor time
 		most = most * jitter / g.usual
 	}
-	return int(min(most, time.Duration(g.main.size.Least)))
+	return int(min(most, time.Duration(g.main.Size.Least)))
 }
 
 // soonest returns the lane in which a request leaves first, while the main lane has a batch in flight.
-func (g *workerGroup) soonest(now time.Duration, req *Request, timeout time.Duration) *worker {
-	idle, canSpare := g.main.route.redis.canSpare(req.Key, 1+len(g.busy))
+func (g *workerGroup) soonest(now time.Duration, req *store.Request, timeout time.Duration) *worker {
+	idle, canSpare := g.main.Route.Redis.CanSpare(req.Key, 1+len(g.busy))
 	dialTime := dialRoundTrips * g.distance
 	for _, side := range g.busy {
 		if len(side.lane.batch) == 0 { // it has yet to take its connection
 			idle--
 		}
 	}
-	mayDial := req.Op != OpExtend && timeout >= dialTime // a renewal must not depend on a dial
+	mayDial := req.Op != store.OpExtend && timeout >= dialTime // a renewal must not depend on a dial
 	if canSpare && (idle > 0 || mayDial) {
 		side := g.openSide()
 		side.dials = idle <= 0
@@ -154,8 +154,8 @@ func (g *workerGroup) openSide() (side *worker) {
 	if last := len(g.resting) - 1; last >= 0 {
 		side, g.resting = g.resting[last], g.resting[:last]
 	} else {
-		least := g.main.size.Least
-		side = newWorker(g.main.route, g, batchsize.Limits{Least: least, Near: least, Most: least})
+		least := g.main.Size.Least
+		side = newWorker(g.main.Route, g, batchsize.Limits{Least: least, Near: least, Most: least})
 	}
 	side.lane.unanswered = false
 	g.busy = append(g.busy, side)
@@ -166,7 +166,7 @@ func (g *workerGroup) openSide() (side *worker) {
 func (g *workerGroup) closeSide(side *worker) {
 	g.busy = slices.DeleteFunc(g.busy, func(w *worker) bool { return w == side })
 	g.resting = append(g.resting, side)
-	if side.lane.kept() > 0 || len(side.lane.lateSets.releases) > 0 {
+	if side.lane.Kept() > 0 || len(side.lane.lateSets.releases) > 0 {
 		g.main.lane.adopt(&side.lane)
 		if !g.main.busy {
 			g.main.planRetry()
@@ -177,12 +177,12 @@ func (g *workerGroup) closeSide(side *worker) {
 }
 
 // learn takes into account a batch that a worker has just settled.
-func (g *workerGroup) learn(now time.Duration, w *worker, replies []Reply) {
+func (g *workerGroup) learn(now time.Duration, w *worker, replies []store.Reply) {
 	w.dials = false
 	if w == g.main {
 		g.crowd -= (g.crowd + 7) / 8
 	}
-	if !slices.ContainsFunc(replies, func(r Reply) bool { return r.Status != Failed }) {
+	if !slices.ContainsFunc(replies, func(r store.Reply) bool { return r.Status != store.Failed }) {
 		if w != g.main {
 			g.pausedUntil = now + sidePause
 		}
@@ -209,7 +209,7 @@ func (l *Lane) hasFailures() bool {
 
 // has reports whether the lane has a request for the key of req in flight or in its next batch, and whether it has any
 // request of the same owner, or knows what became of that owner's acquire.
-func (l *Lane) has(req *Request) (key, owner bool) {
+func (l *Lane) has(req *store.Request) (key, owner bool) {
 	for _, items := range [...][]item{l.batch, l.waiting} {
 		for i := range items {
 			if r := items[i].req; r.Key == req.Key {
@@ -220,9 +220,9 @@ func (l *Lane) has(req *Request) (key, owner bool) {
 	if len(l.unsent)+len(l.lateSets.suspects)+l.backlog.len == 0 {
 		return key, owner
 	}
-	_, isUnsent := l.unsent[req.holding()]
-	_, isSuspect := l.lateSets.suspects[req.holding()]
-	return key, owner || isUnsent || isSuspect || l.backlog.owners[req.holding()] != nil
+	_, isUnsent := l.unsent[holdingOf(req)]
+	_, isSuspect := l.lateSets.suspects[holdingOf(req)]
+	return key, owner || isUnsent || isSuspect || l.backlog.owners[holdingOf(req)] != nil
 }
 
 // adopt takes over the failed acquires and releases of a lane that has no other requests. No owner is in both.

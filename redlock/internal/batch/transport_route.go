@@ -1,25 +1,25 @@
 // Not simulated: the lock in production.
 
-package redlock
+package batch
 
 import (
 	"context"
+	"driftlock/redlock/internal/batchsize"
+	"driftlock/redlock/store"
 	"slices"
 	"sync"
 	"time"
-
-	"driftlock/redlock/internal/batchsize"
 )
 
 // A route leads to one node. It has one main worker, and for a Redis Cluster one more for each shard, so
 // that a shard that hangs holds up only its own keys. Each of them may have side lanes.
 type route struct {
-	transport *transport
+	transport *Transport
 	index     int
 	nodes     int // of the transport
-	node      Node
-	redis     redisServer // node, if it is one
-	cluster   shardMap    // nil unless node is a Redis Cluster
+	node      store.Node
+	Redis     RedisServer // node, if it is one
+	cluster   ShardMap    // nil unless node is a Redis Cluster
 	runID     *runIDCheck
 	main      *worker // in a cluster: for keys whose shard is not known
 
@@ -31,15 +31,15 @@ type route struct {
 
 // redisServer is a *redisNode, and shardMap its *slotMap. If the transport named those types, every
 // program with a lock would link all of go-redis, also the simulator in the browser.
-type redisServer interface {
-	do(ctx context.Context, reqs []*Request, replies []Reply)
-	probe(ctx context.Context, key string, timeout time.Duration) (_ probeResult, dialErr error)
-	clearPool(ctx context.Context, key string, timeout time.Duration) (works bool)
-	canSpare(key string, used int) (idle int, can bool)
-	shards() shardMap
+type RedisServer interface {
+	DoUntil(ctx context.Context, reqs []*store.Request, replies []store.Reply)
+	Probe(ctx context.Context, key string, timeout time.Duration) (_ ProbeResult, dialErr error)
+	ClearPool(ctx context.Context, key string, timeout time.Duration) (works bool)
+	CanSpare(key string, used int) (idle int, can bool)
+	Shards() ShardMap
 }
 
-type shardMap interface {
+type ShardMap interface {
 	ShardOf(key string) (addr string)
 	AwaitFirstLoad(ctx context.Context, timeout time.Duration)
 	Reload()
@@ -52,10 +52,10 @@ type pin struct {
 	requests int
 }
 
-func newRoute(t *transport, index, nodes int, node Node) *route {
+func newRoute(t *Transport, index, nodes int, node store.Node) *route {
 	r := &route{transport: t, index: index, nodes: nodes, node: node}
-	if n, ok := node.(redisServer); ok && !t.simulated() { // probes and reloads take goroutines and real time
-		r.redis, r.cluster = n, n.shards()
+	if n, ok := node.(RedisServer); ok && !t.Simulated() { // probes and reloads take goroutines and real time
+		r.Redis, r.cluster = n, n.Shards()
 	}
 	r.main = r.addWorker()
 	return r
@@ -69,9 +69,9 @@ func (r *route) addWorker() *worker {
 
 func (r *route) batchLimits() batchsize.Limits {
 	switch {
-	case r.transport.simulated(): // as the simulator's other driver, which has zero Lanes
+	case r.transport.Simulated(): // as the simulator's other driver, which has zero Lanes
 		return batchsize.Fixed
-	case r.redis != nil:
+	case r.Redis != nil:
 		return batchsize.ForRedis
 	}
 	return batchsize.ForNode
@@ -91,19 +91,19 @@ func (r *route) workers() (all []*worker) {
 }
 
 // assign returns the main worker for req. Its reply must be followed by unpin.
-func (r *route) assign(req *Request) *worker {
+func (r *route) assign(req *store.Request) *worker {
 	if r.cluster == nil {
 		return r.main
 	}
 	addr := r.cluster.ShardOf(req.Key)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	p := r.pins[req.holding()]
+	p := r.pins[holdingOf(req)]
 	if p.requests == 0 {
 		p.worker = r.shardWorker(addr)
 	}
 	p.requests++
-	put(&r.pins, req.holding(), p)
+	Put(&r.pins, holdingOf(req), p)
 	return p.worker
 }
 
@@ -113,7 +113,7 @@ func (r *route) shardWorker(addr string) *worker {
 	case addr == "": // the shard is not known
 		return r.main
 	case r.shards[addr] == nil:
-		put(&r.shards, addr, r.addWorker())
+		Put(&r.shards, addr, r.addWorker())
 	}
 	return r.shards[addr]
 }
@@ -129,17 +129,17 @@ func (r *route) workerOf(key string) *worker {
 	return r.shardWorker(addr)
 }
 
-func (r *route) unpin(req *Request) {
+func (r *route) unpin(req *store.Request) {
 	if r.cluster == nil {
 		return
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	p := r.pins[req.holding()]
+	p := r.pins[holdingOf(req)]
 	p.requests--
 	if p.requests > 0 {
-		r.pins[req.holding()] = p
+		r.pins[holdingOf(req)] = p
 	} else {
-		delete(r.pins, req.holding())
+		delete(r.pins, holdingOf(req))
 	}
 }

@@ -1,17 +1,12 @@
 // Not simulated: the lock in production.
 
-package redlock
-
-// Is the server silent, or only the connection? A firewall may have dropped every connection of the pool,
-// or the application may occupy them all. Waiting for the client's timeouts, 3 to 5 s each by default, would
-// use up the time for renewal.
-//
-// The pool is the application's, and it closes each connection on which a request times out. So the probe asks on a
-// connection outside the pool first, and leaves the pool alone if the server is silent there too.
+package redisnode
 
 import (
 	"cmp"
 	"context"
+	"driftlock/redlock/internal/batch"
+	"driftlock/redlock/store"
 	"errors"
 	"io"
 	"math"
@@ -21,14 +16,12 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// A probeResult says where the server has answered a probe.
-type probeResult int
-
-const (
-	answersNowhere     probeResult = iota
-	answersOutsidePool             // the pool was not tried: see clearPool
-	answersInPool
-)
+// Is the server silent, or only the connection? A firewall may have dropped every connection of the pool,
+// or the application may occupy them all. Waiting for the client's timeouts, 3 to 5 s each by default, would
+// use up the time for renewal.
+//
+// The pool is the application's, and it closes each connection on which a request times out. So the probe asks on a
+// connection outside the pool first, and leaves the pool alone if the server is silent there too.
 
 // maxBlindProbes is how many idle connections a probe risks if it can't ask outside the pool, as behind a wrapper.
 const maxBlindProbes = 64
@@ -40,33 +33,33 @@ var (
 
 // probe asks the server of key on another connection. If it can't even be dialled, probe returns why: go-redis tells
 // that only after five dials or more. Once ctx has ended, it takes no further connection.
-func (n *redisNode) probe(ctx context.Context, key string, timeout time.Duration) (_ probeResult, dialErr error) {
+func (n *RedisNode) Probe(ctx context.Context, key string, timeout time.Duration) (_ batch.ProbeResult, dialErr error) {
 	idleToRisk := maxBlindProbes
 	switch err := askOutsidePool(ctx, n.clientFor(key), key, timeout); {
 	case err == nil:
-		return answersOutsidePool, nil
+		return batch.AnswersOutsidePool, nil
 	case err == errNotAsked:
 	case err == errDialHangs: // probably a partition, but established connections may still work
 		idleToRisk = 0
 	case failedToDial(err):
-		return answersNowhere, redact(err)
+		return batch.AnswersNowhere, redact(err)
 	case isTimeout(err):
-		return answersNowhere, nil
+		return batch.AnswersNowhere, nil
 	}
 	if n.askInPool(ctx, key, idleToRisk, timeout) {
-		return answersInPool, nil
+		return batch.AnswersInPool, nil
 	}
-	return answersNowhere, nil
+	return batch.AnswersNowhere, nil
 }
 
 // clearPool closes the silent connections to a server that answers outside the pool, and reports whether the pool works.
-func (n *redisNode) clearPool(ctx context.Context, key string, timeout time.Duration) bool {
+func (n *RedisNode) ClearPool(ctx context.Context, key string, timeout time.Duration) bool {
 	return n.askInPool(ctx, key, math.MaxInt, timeout)
 }
 
 // askInPool reports whether a connection of the pool answers. It tries up to maxIdle idle connections at once, and
 // then one more, which is new if no idle one is left.
-func (n *redisNode) askInPool(ctx context.Context, key string, maxIdle int, timeout time.Duration) bool {
+func (n *RedisNode) askInPool(ctx context.Context, key string, maxIdle int, timeout time.Duration) bool {
 	client := n.clientFor(key)
 	idle := min(idleConnections(client), maxIdle)
 	if c, ok := client.(*redis.Client); ok {
@@ -76,7 +69,7 @@ func (n *redisNode) askInPool(ctx context.Context, key string, maxIdle int, time
 }
 
 // clientFor returns the client of the key's shard if that is known, or else the node's client.
-func (n *redisNode) clientFor(key string) redis.UniversalClient {
+func (n *RedisNode) clientFor(key string) redis.UniversalClient {
 	if n.cluster != nil {
 		if primary := n.cluster.Primary(key); primary != nil {
 			return primary
@@ -135,8 +128,8 @@ func askInHandshake(ctx context.Context, c *redis.Client, key string, timeout ti
 
 // probeCommand is an extend by an owner that does not exist. It changes nothing and needs no further permission, but
 // unlike a handshake it waits while writes are paused.
-func probeCommand(key string) *command {
-	return newCommand(&Request{Op: OpExtend, Key: key, Owner: "driftlock probe"}, false)
+func probeCommand(key string) *Command {
+	return newCommand(&store.Request{Op: store.OpExtend, Key: key, Owner: "driftlock probe"}, false)
 }
 
 func isTimeout(err error) bool {

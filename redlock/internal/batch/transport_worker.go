@@ -1,18 +1,18 @@
 // Not simulated: the lock in production.
 
-package redlock
+package batch
 
 import (
 	"cmp"
 	"context"
+	"driftlock/clock"
+	"driftlock/redlock/internal/batchsize"
+	"driftlock/redlock/store"
 	"fmt"
 	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"driftlock/clock"
-	"driftlock/redlock/internal/batchsize"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -23,7 +23,7 @@ const shortestProbe = 100 * time.Millisecond
 // A worker sends the batches of one lane to its node. It has a goroutine only while there is
 // something to send.
 type worker struct {
-	route *route
+	Route *route
 	group *workerGroup
 
 	// progress is when the sender started or last ended a batch. Thousands of callers read it, and
@@ -38,7 +38,7 @@ type worker struct {
 
 	mu         *sync.Mutex // that of the group; guards the rest
 	lane       Lane
-	size       batchsize.Window
+	Size       batchsize.Window
 	throughput batchsize.Throughput
 	sender     *sender
 	busy       bool            // the sender runs
@@ -54,14 +54,14 @@ type worker struct {
 type sender struct {
 	ctx     context.Context
 	abandon context.CancelFunc
-	replies []Reply // to the batch in flight
+	replies []store.Reply // to the batch in flight
 
 	unwritten atomic.Bool // the batch in flight is known to wait for a connection to Redis
 }
 
 func newWorker(r *route, g *workerGroup, limits batchsize.Limits) *worker {
-	w := &worker{route: r, group: g, mu: &g.mu, lane: Lane{Node: r.index}, size: batchsize.New(limits)}
-	w.applySize()
+	w := &worker{Route: r, group: g, mu: &g.mu, lane: Lane{Node: r.index}, Size: batchsize.New(limits)}
+	w.ApplySize()
 	w.rate.Store(int64(batchsize.Unknown))
 	return w
 }
@@ -71,11 +71,11 @@ func (g *workerGroup) push(c *call, now, timeout time.Duration) (w *worker, stuc
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if c.transport.closed.Load() {
-		c.Receive(Reply{Node: g.main.lane.Node, Err: ErrClosed})
+		c.Receive(store.Reply{Node: g.main.lane.Node, Err: store.ErrClosed})
 		return g.main, false
 	}
-	g.main.size.FitTimeout(now, timeout, c.req.TTL)
-	g.main.applySize()
+	g.main.Size.FitTimeout(now, timeout, c.req.TTL)
+	g.main.ApplySize()
 	w = g.choose(now, &c.req, timeout)
 	stuck = w.lane.Push(now, &c.req, timeout, c)
 	w.start(now)
@@ -103,8 +103,8 @@ func (w *worker) startSender(now time.Duration) {
 	s := w.sender
 	w.busy = true
 	w.progress.Store(int64(now))
-	clock.Go(w.route.transport.clock, func() {
-		if w.route.redis != nil {
+	clock.Go(w.Route.transport.clock, func() {
+		if w.Route.Redis != nil {
 			growStack(0)
 		}
 		for reqs := w.settleAndTake(s); reqs != nil; reqs = w.settleAndTake(s) {
@@ -122,16 +122,16 @@ func growStack(i int) byte {
 	return room[i]
 }
 
-func (w *worker) send(s *sender, reqs []*Request) {
-	r := w.route
+func (w *worker) send(s *sender, reqs []*store.Request) {
+	r := w.Route
 	err := r.runID.check(s.ctx)
 	for range reqs {
-		s.replies = append(s.replies, Reply{Err: cmp.Or(err, ErrNoAnswer)})
+		s.replies = append(s.replies, store.Reply{Err: cmp.Or(err, store.ErrNoAnswer)})
 	}
 	switch {
 	case err != nil:
-	case r.redis != nil:
-		r.redis.do(s.ctx, reqs, s.replies)
+	case r.Redis != nil:
+		r.Redis.DoUntil(s.ctx, reqs, s.replies)
 		s.unwritten.Store(false)
 	default:
 		r.node.Do(reqs, s.replies)
@@ -140,8 +140,8 @@ func (w *worker) send(s *sender, reqs []*Request) {
 
 // settleAndTake settles the last batch and returns the next one. If there is none, it returns nil, and the
 // goroutine must end.
-func (w *worker) settleAndTake(s *sender) []*Request {
-	t := w.route.transport
+func (w *worker) settleAndTake(s *sender) []*store.Request {
+	t := w.Route.transport
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.sender != s {
@@ -154,23 +154,23 @@ func (w *worker) settleAndTake(s *sender) []*Request {
 		w.lane.Settle(now, s.replies)
 		w.group.learn(now, w, s.replies)
 		if w.lane.unanswered {
-			w.size.Restart()
+			w.Size.Restart()
 		} else {
 			w.group.dialErr = nil
 			w.measure(now, s.replies)
 		}
 		s.replies = s.replies[:0]
 	}
-	if !t.simulated() && w == w.group.main && w.lane.backlog.len == 0 { // a simulation decides by itself who runs
+	if !t.Simulated() && w == w.group.main && w.lane.backlog.len == 0 { // a simulation decides by itself who runs
 		w.mu.Unlock()
 		gather()
 		w.mu.Lock()
 	}
 	now := t.now()
-	w.size.Decay(now)
-	w.applySize()
+	w.Size.Decay(now)
+	w.ApplySize()
 	reqs := w.lane.Take(now)
-	w.planned.Store(int64(w.size.Planned(len(reqs))))
+	w.planned.Store(int64(w.Size.Planned(len(reqs))))
 	if reqs == nil {
 		w.rest()
 	}
@@ -178,21 +178,21 @@ func (w *worker) settleAndTake(s *sender) []*Request {
 }
 
 // measure learns from a batch that the node has answered.
-func (w *worker) measure(now time.Duration, replies []Reply) {
+func (w *worker) measure(now time.Duration, replies []store.Reply) {
 	b := batchsize.Batch{Took: now - w.lane.since, Requests: len(replies), Failed: true}
 	for _, r := range replies {
-		b.Failed = b.Failed && r.Status == Failed
+		b.Failed = b.Failed && r.Status == store.Failed
 		// A database commits only what it writes, so a refusal may be many times cheaper. In Redis it is not.
-		if r.Status == Done || r.Status != Failed && w.route.redis != nil {
+		if r.Status == store.Done || r.Status != store.Failed && w.Route.Redis != nil {
 			b.Costly++
 		}
 	}
-	w.throughput.Observe(b, w.size.Observe(now, b))
+	w.throughput.Observe(b, w.Size.Observe(now, b))
 	w.rate.Store(int64(w.throughput.Rate()))
 }
 
-func (w *worker) applySize() {
-	if limit := w.size.Limit(); limit != w.lane.limit {
+func (w *worker) ApplySize() {
+	if limit := w.Size.Limit(); limit != w.lane.limit {
 		w.lane.limit = limit
 		w.limit.Store(int64(limit))
 	}
@@ -228,7 +228,7 @@ func (w *worker) rest() {
 
 // planRetry sets the timer for the releases that must be sent again.
 func (w *worker) planRetry() {
-	t := w.route.transport
+	t := w.Route.transport
 	if w.retry != nil {
 		w.retry.Stop()
 	}
@@ -264,21 +264,21 @@ func (w *worker) noAnswer() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.group.dialErr != nil {
-		return fmt.Errorf("%w: %w", ErrNoAnswer, w.group.dialErr)
+		return fmt.Errorf("%w: %w", store.ErrNoAnswer, w.group.dialErr)
 	}
 	if w.sender != nil && w.sender.unwritten.Load() {
-		return errNoConnection
+		return ErrNoConnection
 	}
-	return ErrNoAnswer
+	return store.ErrNoAnswer
 }
 
 // probeIfSilent starts a probe if Redis has not answered for timeout. The caller holds mu.
 func (w *worker) probeIfSilent(now, timeout time.Duration) {
-	silent := len(w.lane.batch) > 0 && w.silentFor(now) >= timeout && w.route.transport.open.Err() == nil
-	if silent && w.route.cluster != nil {
-		w.route.cluster.Reload() // a replica may have taken over
+	silent := len(w.lane.batch) > 0 && w.silentFor(now) >= timeout && w.Route.transport.open.Err() == nil
+	if silent && w.Route.cluster != nil {
+		w.Route.cluster.Reload() // a replica may have taken over
 	}
-	if silent && w.route.redis != nil && !w.group.probing {
+	if silent && w.Route.Redis != nil && !w.group.probing {
 		w.group.probing = true
 		go w.probe(w.group.inFlight(), w.lane.batch[0].req.Key, timeout)
 	}
@@ -299,8 +299,8 @@ func (g *workerGroup) inFlight() map[*worker]uint64 {
 // timeout would do later. The batch of a frozen server stays in flight, so that it is executed before
 // the next one when the server thaws. One probe serves all lanes whose batches were in flight when it began.
 func (w *worker) probe(batches map[*worker]uint64, key string, nodeTimeout time.Duration) {
-	ctx, batch, timeout := w.route.transport.open, batches[w], max(nodeTimeout, shortestProbe)
-	result, dialErr := w.route.redis.probe(ctx, key, timeout)
+	ctx, batch, timeout := w.Route.transport.open, batches[w], max(nodeTimeout, shortestProbe)
+	result, dialErr := w.Route.Redis.Probe(ctx, key, timeout)
 	w.mu.Lock()
 	if w.batches == batch {
 		w.group.dialErr = dialErr
@@ -308,16 +308,16 @@ func (w *worker) probe(batches map[*worker]uint64, key string, nodeTimeout time.
 	w.mu.Unlock()
 
 	clock.Sleep(ctx, clockwork.NewRealClock(), shortestProbe) // a server that has just thawed answers the batch too
-	alive := result == answersInPool
-	if result == answersOutsidePool && !w.hasAnsweredSince(batch) {
-		alive = w.route.redis.clearPool(ctx, key, timeout)
+	alive := result == AnswersInPool
+	if result == AnswersOutsidePool && !w.hasAnsweredSince(batch) {
+		alive = w.Route.Redis.ClearPool(ctx, key, timeout)
 	}
 	alive = alive && ctx.Err() == nil && !starved(timeout)
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.group.probing = false
-	now := w.route.transport.now()
+	now := w.Route.transport.now()
 	for _, other := range w.group.inUse() {
 		if number, was := batches[other]; alive && was && other.batches == number && other.silentFor(now) >= nodeTimeout {
 			other.abandonBatch(now)
@@ -329,13 +329,13 @@ func (w *worker) probe(batches map[*worker]uint64, key string, nodeTimeout time.
 func (w *worker) abandonBatch(now time.Duration) {
 	why := errSilentConnection
 	if w.sender.unwritten.Load() {
-		why = errNoConnection
+		why = ErrNoConnection
 	}
 	w.sender.abandon()
 	w.sender = nil
 	w.batches++
 	w.lane.abandon(now, why)
-	w.size.Restart()
+	w.Size.Restart()
 	w.startSender(now)
 }
 

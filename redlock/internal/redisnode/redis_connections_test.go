@@ -1,7 +1,8 @@
-package redlock
+package redisnode
 
 import (
 	"context"
+	"driftlock/redlock/store"
 	"errors"
 	"net"
 	"os"
@@ -45,7 +46,7 @@ func TestListenBacksOff(t *testing.T) {
 				},
 			})
 			defer client.Close()
-			stop := RedisNode(client).(Listener).Listen("k", func() {})
+			stop := NewNode(client).(store.Listener).Listen("k", func() {})
 			time.Sleep(time.Until(end) + time.Second)
 			stop()
 			if n := dials.Load(); n < 10 || n > 40 {

@@ -1,19 +1,20 @@
 // Not simulated: the lock in production.
 
-package redlock
-
-// Redis has the same channels in all of its databases. So a plea names its database, and a lock on a key of the same
-// name in another database ignores it.
+package redisnode
 
 import (
 	"driftlock/redlock/internal/waitlist"
+	"driftlock/redlock/store"
 
 	"github.com/redis/go-redis/v9"
 )
 
+// Redis has the same channels in all of its databases. So a plea names its database, and a lock on a key of the same
+// name in another database ignores it.
+
 // pleaDatabase returns the database that the client selects. It is not known behind a wrapper that hides the client's
 // options. Such a node names no database in its pleas, and hears those of all databases.
-func (n *redisNode) pleaDatabase() (db int, isKnown bool) {
+func (n *RedisNode) pleaDatabase() (db int, isKnown bool) {
 	c, isKnown := n.client.(interface{ Options() *redis.Options })
 	if !isKnown {
 		return 0, false
@@ -22,7 +23,7 @@ func (n *redisNode) pleaDatabase() (db int, isKnown bool) {
 }
 
 // withDatabase returns r, or a copy of it whose plea names the database. Other nodes share r.
-func (n *redisNode) withDatabase(r *Request) *Request {
+func (n *RedisNode) withDatabase(r *store.Request) *store.Request {
 	if r.Plea == "" {
 		return r
 	}
@@ -36,7 +37,7 @@ func (n *redisNode) withDatabase(r *Request) *Request {
 }
 
 // isForOtherDatabase reports whether a message is a plea for a key of the same name in another database.
-func (n *redisNode) isForOtherDatabase(message string) bool {
+func (n *RedisNode) isForOtherDatabase(message string) bool {
 	db, isKnown := n.pleaDatabase()
 	return isKnown && waitlist.IsForOtherDatabase(message, db)
 }

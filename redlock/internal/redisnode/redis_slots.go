@@ -1,6 +1,6 @@
 // Not simulated: the lock in production.
 
-package redlock
+package redisnode
 
 import (
 	"context"

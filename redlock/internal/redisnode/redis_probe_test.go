@@ -1,7 +1,8 @@
-package redlock
+package redisnode
 
 import (
 	"context"
+	"driftlock/redlock/internal/batch"
 	"io"
 	"net"
 	"sync/atomic"
@@ -44,7 +45,7 @@ func TestProbesLeaveNoConnection(t *testing.T) {
 		c := s.client()
 		defer c.Close()
 		for range 3 {
-			RedisNode(c).(*redisNode).probe(t.Context(), "k", time.Second)
+			NewNode(c).(*RedisNode).Probe(t.Context(), "k", time.Second)
 			time.Sleep(time.Minute)
 		}
 		if s.open.Load() > 0 || s.dials.Load() < 3 {
@@ -58,36 +59,14 @@ func TestClientFromWithTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s frozenServer
 		c := s.client()
-		n := RedisNode(c.WithTimeout(time.Second)).(*redisNode)
+		n := NewNode(c.WithTimeout(time.Second)).(*RedisNode)
 		stop := n.Listen("k", func() {})
 		defer stop() // in a handshake the listener would wait for a mutex of go-redis, and time would stand still
-		result, err := n.probe(t.Context(), "k", time.Second)
+		result, err := n.Probe(t.Context(), "k", time.Second)
 		c.Close()
 		time.Sleep(time.Minute)
-		if result != answersNowhere || err != nil || s.dials.Load() == 0 {
+		if result != batch.AnswersNowhere || err != nil || s.dials.Load() == 0 {
 			t.Errorf("the probe returns %v and %v after %d dials, want silence", result, err, s.dials.Load())
-		}
-	})
-}
-
-// TestProbeEndsWithClose: the bubble also fails if a goroutine outlives the lock and its client.
-func TestProbeEndsWithClose(t *testing.T) {
-	t.Run("in its handshake", func(t *testing.T) { closeDuringProbe(t, &frozenServer{}) })
-	t.Run("in its dial, before it tries the pool", func(t *testing.T) { closeDuringProbe(t, &frozenServer{backlog: 1}) })
-}
-
-func closeDuringProbe(t *testing.T, s *frozenServer) {
-	synctest.Test(t, func(t *testing.T) {
-		c := s.client()
-		defer c.Close()
-		l := NewLock(c, WithNodeTimeout(5*time.Second))
-		go l.TryAcquire(t.Context(), "k", time.Minute)
-		time.Sleep(6 * time.Second)
-		l.Close()
-		before := s.dials.Load()
-		time.Sleep(time.Minute)
-		if after := s.dials.Load() - before; before < 2 || after > 0 {
-			t.Errorf("%d dials before Close, want the request's and the probe's; %d after it", before, after)
 		}
 	})
 }

@@ -1,8 +1,9 @@
 // Not simulated: the lock in production.
 
-package redlock
+package redisnode
 
 import (
+	"driftlock/redlock/store"
 	"errors"
 	"fmt"
 	"net"
@@ -12,7 +13,7 @@ import (
 )
 
 // Name returns the address of the server, or the addresses, without credentials.
-func (n *redisNode) Name() string {
+func (n *RedisNode) Name() string {
 	var names []string
 	for _, addr := range n.addresses() {
 		names = append(names, withoutCredentials(addr))
@@ -23,7 +24,7 @@ func (n *redisNode) Name() string {
 	return strings.Join(names, ",")
 }
 
-func (n *redisNode) addresses() []string {
+func (n *RedisNode) addresses() []string {
 	switch c := n.client.(type) {
 	case interface{ Options() *redis.Options }:
 		return []string{c.Options().Addr}
@@ -34,7 +35,7 @@ func (n *redisNode) addresses() []string {
 }
 
 // database returns the number that the client selects, as far as that is known.
-func (n *redisNode) database() int {
+func (n *RedisNode) Database() int {
 	if c, ok := n.client.(*redis.Client); ok && c != nil {
 		return c.Options().DB
 	}
@@ -42,8 +43,8 @@ func (n *redisNode) database() int {
 }
 
 // limiterOf returns the option Limiter of a go-redis client, in which a simulator passes its process, or nil.
-func limiterOf(node Node) redis.Limiter {
-	if n, ok := node.(*redisNode); ok {
+func LimiterOf(node store.Node) redis.Limiter {
+	if n, ok := node.(*RedisNode); ok {
 		if c, ok := n.client.(*redis.Client); ok && c != nil {
 			return c.Options().Limiter
 		}
