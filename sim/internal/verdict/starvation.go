@@ -1,12 +1,12 @@
 package verdict
 
 import (
+	"driftlock/sim/node"
 	"fmt"
 	"time"
 
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/internal/run/machine"
 	"driftlock/sim/scenario"
 )
 
@@ -64,7 +64,7 @@ func waits(c *Checker, wanted *history.Event, from, until, bound int64) {
 				held = max(held, l.TrustEnds)
 			}
 		}
-		if held = max(held, machine.Past(c.clients[wanted.Client].Away, from)); held > from {
+		if held = max(held, node.Past(c.clients[wanted.Client].Away, from)); held > from {
 			from = held // no client can get it, or the client is paused
 			continue
 		}

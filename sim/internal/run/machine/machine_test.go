@@ -27,10 +27,10 @@ func TestReach(t *testing.T) {
 				Rate: drawRate(t),
 			}
 		}
-		var m Machine
-		m.Set(scenario.Clock{Rate: drawRate(t), Offset: 7}, faults, "m", nil)
+		var m node.Machine
+		Set(&m, scenario.Clock{Rate: drawRate(t), Offset: 7}, faults, "m", nil)
 		from, reading := rapid.Int64Range(0, 1200).Draw(t, "from"), rapid.Int64Range(0, 2000).Draw(t, "reading")
-		for _, c := range []*Clock{&m.Wall, &m.mono, &m.Boot} {
+		for _, c := range []*node.Clock{&m.Wall, m.Clock(node.Monotonic), &m.Boot} {
 			want := from
 			for want < 20_000 && c.At(want) < reading {
 				want++
@@ -45,8 +45,8 @@ func TestReach(t *testing.T) {
 func TestFaultsOfClocks(t *testing.T) {
 	t.Parallel()
 	const second = 1e9
-	var m Machine
-	m.Set(scenario.Clock{}, []scenario.Fault{
+	var m node.Machine
+	Set(&m, scenario.Clock{}, []scenario.Fault{
 		{Kind: "step", On: "m", At: 10 * second, By: -1 * second},
 		{Kind: "rate", On: "m", At: 20 * second, For: 12 * second, Rate: clock.Ratio(13, 12)},
 		{Kind: "suspend", On: "m", At: 40 * second, For: 5 * second},
@@ -57,11 +57,11 @@ func TestFaultsOfClocks(t *testing.T) {
 		{9, 9, 9, 9}, {10, 9, 10, 10}, {32, 32, 33, 33}, {42, 42, 41, 43}, {50, 50, 46, 51}, {65, 60, 61, 66}, {75, 65, 71, 76},
 	} {
 		at := want[0] * second
-		if got := [4]int64{want[0], m.Wall.At(at) / second, m.mono.At(at) / second, m.Boot.At(at) / second}; got != want {
+		if got := [4]int64{want[0], m.Wall.At(at) / second, m.Clock(node.Monotonic).At(at) / second, m.Boot.At(at) / second}; got != want {
 			t.Errorf("got %d, want %d", got, want)
 		}
 	}
-	if at := Past(m.Away, 42*second); at != 45*second {
+	if at := node.Past(m.Away, 42*second); at != 45*second {
 		t.Errorf("awake at %d, want 45 s", at)
 	}
 }
@@ -69,8 +69,8 @@ func TestFaultsOfClocks(t *testing.T) {
 // A quarantine counts from the crash. The boot clock measures it, which does not jump with the wall clock.
 func TestQuarantine(t *testing.T) {
 	t.Parallel()
-	var m Machine
-	m.Set(scenario.Clock{Rate: clock.Ratio(2, 1)}, []scenario.Fault{
+	var m node.Machine
+	Set(&m, scenario.Clock{Rate: clock.Ratio(2, 1)}, []scenario.Fault{
 		{Kind: "crash", On: "m", At: 1000, For: 100},
 		{Kind: "step", On: "m", At: 1050, By: 5000},
 	}, "m", &node.Config{Quarantine: 1000})

@@ -1,18 +1,16 @@
-package machine
+package node
 
 import (
 	"cmp"
 	"slices"
 
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/node"
-	"driftlock/sim/scenario"
 )
 
 // This file has when a machine is paused, is down, or answers with errors.
 
 // stop sets the times at which the machine does not run.
-func (m *Machine) stop(edges []edge, conf *node.Config) {
+func (m *Machine) stop(edges []edge, conf *Config) {
 	for _, e := range edges {
 		switch {
 		case !e.begins:
@@ -33,12 +31,12 @@ func (m *Machine) stop(edges []edge, conf *node.Config) {
 }
 
 // recovers returns when the machine serves again after a crash. Its quarantine counts from the crash.
-func (m *Machine) recovers(crash *scenario.Fault, conf *node.Config) int64 {
+func (m *Machine) recovers(crash *Fault, conf *Config) int64 {
 	up, at := crash.End(), int64(crash.At)
-	if conf == nil || conf.Quarantine == 0 || up == scenario.Never {
+	if conf == nil || conf.Quarantine == 0 || up == Never {
 		return up
 	}
-	c := m.Clock(scenario.ClockKind(conf.QuarantineOn))
+	c := m.Clock(ClockKind(conf.QuarantineOn))
 	return max(up, c.Reach(at, c.At(at)+int64(conf.Quarantine)))
 }
 

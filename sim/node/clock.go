@@ -1,8 +1,7 @@
-package machine
+package node
 
 import (
 	"driftlock/clock"
-	"driftlock/sim/scenario"
 	"time"
 )
 
@@ -26,7 +25,7 @@ func (s *span) at(t int64) int64 {
 }
 
 func (c *Clock) start(reading int64, rate clock.Rate) {
-	c.spans = append(c.spans[:0], span{until: scenario.Never, reading: reading, rate: rate})
+	c.spans = append(c.spans[:0], span{until: Never, reading: reading, rate: rate})
 }
 
 // change lets the clock jump and go on at another rate, from true time t on.
@@ -35,7 +34,7 @@ func (c *Clock) change(t, jump int64, rate clock.Rate, stopped bool) {
 	if jump == 0 && rate == last.rate && stopped == last.stopped {
 		return
 	}
-	next := span{t, scenario.Never, last.at(t) + jump, rate, stopped}
+	next := span{t, Never, last.at(t) + jump, rate, stopped}
 	if last.from == t {
 		*last = next
 		return
@@ -54,7 +53,7 @@ func (c *Clock) At(t int64) int64 {
 }
 
 // Reach returns the first true time, not before from, at which the clock shows at least reading. It
-// returns scenario.Never if there is none.
+// returns Never if there is none.
 func (c *Clock) Reach(from, reading int64) int64 {
 	for i := range c.spans {
 		s := &c.spans[i]
@@ -68,25 +67,25 @@ func (c *Clock) Reach(from, reading int64) int64 {
 		}
 		left := reading - s.reading
 		if left < 0 { // overflow
-			return scenario.Never
+			return Never
 		}
 		if d := s.rate.Reached(left); d < s.until-s.from {
 			return max(from, s.from+d)
 		}
 	}
-	return scenario.Never
+	return Never
 }
 
 // AtMost returns the longest true time that can pass until the clock has counted d, for code that began
-// to count before from, at it or after it. It returns scenario.Never if the clock stops for good.
+// to count before from, at it or after it. It returns Never if the clock stops for good.
 func (c *Clock) AtMost(from, d int64) int64 {
 	highest := c.At(from)
 	for i := 1; i < len(c.spans) && c.spans[i].from <= from; i++ {
 		highest = max(highest, c.At(c.spans[i].from-1)) // the clock may have been set back since
 	}
 	end, last := c.Reach(from, Later(highest, time.Duration(d))), &c.spans[len(c.spans)-1]
-	if end == scenario.Never || last.stopped {
-		return scenario.Never
+	if end == Never || last.stopped {
+		return Never
 	}
 	return max(end-from, last.rate.Reached(d))
 }
@@ -97,5 +96,5 @@ func Later(reading int64, d time.Duration) int64 {
 	if d <= 0 {
 		return reading
 	}
-	return min(reading, scenario.Never-int64(d)) + int64(d)
+	return min(reading, Never-int64(d)) + int64(d)
 }

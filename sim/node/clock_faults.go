@@ -1,4 +1,4 @@
-package machine
+package node
 
 import (
 	"driftlock/clock"
