@@ -3,8 +3,8 @@ package redlock
 import (
 	"context"
 	"driftlock/clock"
+	"driftlock/internal/lock/batch"
 	"driftlock/internal/lock/broadcast"
-	"driftlock/redlock/internal/batch"
 	"driftlock/redlock/internal/gate"
 	"errors"
 	"time"

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/lock/batchsize"
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
-	"driftlock/redlock/internal/batchsize"
 )
 
 // A measuredNode notes the size of its batches, and can become more distant.

@@ -8,8 +8,7 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
-	"driftlock/redlock/internal/batchsize"
-	"driftlock/redlock/internal/gate"
+	"driftlock/internal/lock/batchsize"
 )
 
 // A steadyLane renews so many locks in a second.
@@ -59,7 +58,7 @@ func TestVerdictsOnSet(t *testing.T) {
 			steps: []step{{10, 50, 60, goesOn}, {21.9, 50, 60, goesOn}}},
 	} {
 		clock, lane, l := clockwork.NewFakeClock(), &steadyLane{200}, new(core)
-		l.clock, l.gate.Lanes = clock, []gate.Lane{lane}
+		l.clock, l.gate.Lanes = clock, []batchsize.Lane{lane}
 		began, booked := clock.Now(), 0
 		book := func(locks int) {
 			for ; booked < locks; booked++ {

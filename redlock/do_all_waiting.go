@@ -3,8 +3,8 @@ package redlock
 import (
 	"cmp"
 	"context"
-	"driftlock/redlock/internal/batch"
-	"driftlock/redlock/internal/batchsize"
+	"driftlock/internal/lock/batch"
+	"driftlock/internal/lock/batchsize"
 	"driftlock/redlock/internal/gate"
 	"errors"
 	"fmt"

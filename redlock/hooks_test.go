@@ -1,6 +1,7 @@
 package redlock
 
 import (
+	"driftlock/internal/lock/batch"
 	"testing"
 
 	"github.com/jonboulle/clockwork"
@@ -23,7 +24,7 @@ func (n *countsListeners) Listen(string, func()) (stop func()) {
 
 func TestStarterStillListens(t *testing.T) {
 	n := new(countsListeners)
-	NewTransport([]Node{n}, pooledClock{clockwork.NewRealClock()}).(Listener).Listen("k", func() {})()
+	batch.NewTransport([]Node{n}, pooledClock{clockwork.NewRealClock()}).Listen("k", func() {})()
 	if n.listeners != 1 {
 		t.Errorf("%d listeners", n.listeners)
 	}

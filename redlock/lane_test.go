@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/lock/batch"
 	"driftlock/redlock"
 
 	"pgregory.net/rapid"
@@ -37,7 +38,7 @@ const laneTTL = 200 * ms
 
 type laneModel struct {
 	*rapid.T
-	lane  redlock.Lane
+	lane  batch.Lane
 	now   time.Duration
 	calls []*laneCall // in the order of Push
 	batch []*laneCall
@@ -226,7 +227,7 @@ func (m *laneModel) recover() {
 // have expired.
 func TestLaneRetries(t *testing.T) {
 	t.Parallel()
-	var l redlock.Lane
+	var l batch.Lane
 	var now time.Duration
 	var pauses []time.Duration
 	l.Push(0, &redlock.Request{Op: redlock.OpRelease, Key: "k", Owner: "a", TTL: 30 * time.Second}, 50*ms, nil)
@@ -249,7 +250,7 @@ func TestLaneRetries(t *testing.T) {
 func TestLaneMemory(t *testing.T) {
 	t.Parallel()
 	for _, hangs := range []bool{true, false} { // or refuses every batch
-		var l redlock.Lane
+		var l batch.Lane
 		push := func(op redlock.Op, owner int) {
 			l.Push(time.Duration(owner)*ms, &redlock.Request{Op: op, Key: "k", Owner: fmt.Sprint(owner), TTL: time.Second}, 50*ms, nil)
 		}
@@ -275,7 +276,7 @@ func TestLaneMemory(t *testing.T) {
 // are sent again.
 func TestLaneBatches(t *testing.T) {
 	t.Parallel()
-	var l redlock.Lane
+	var l batch.Lane
 	push := func(op redlock.Op) {
 		for i := range 200 {
 			l.Push(0, &redlock.Request{Op: op, Key: "k", Owner: fmt.Sprint(op, i), TTL: time.Second}, time.Second, nil)

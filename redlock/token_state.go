@@ -2,7 +2,7 @@ package redlock
 
 import (
 	"context"
-	"driftlock/redlock/internal/batch"
+	"driftlock/internal/lock/batch"
 	"driftlock/redlock/internal/lease"
 	"errors"
 	"sync"

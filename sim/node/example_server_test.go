@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/store"
 	"driftlock/sim/node"
 )
 

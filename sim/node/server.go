@@ -1,6 +1,6 @@
 package node
 
-import "driftlock/redlock/store"
+import "driftlock/internal/lock/store"
 
 // A Server is a lock server: its keys, and the machine whose wall clock expires them.
 type Server struct {

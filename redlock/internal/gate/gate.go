@@ -18,7 +18,7 @@ import (
 	"sync"
 	"time"
 
-	"driftlock/redlock/internal/batchsize"
+	"driftlock/internal/lock/batchsize"
 	"driftlock/redlock/internal/lease"
 )
 
@@ -29,15 +29,9 @@ const (
 	leastBatch     = 4 // in requests: a node that has not answered yet takes only one
 )
 
-// A Lane says what one node can take. Its methods do not block.
-type Lane interface {
-	BatchLimit() int
-	Throughput() batchsize.PerHour
-}
-
 // A Gate is that of one lock, or of one shard of a cluster. The zero Gate is ready for use.
 type Gate struct {
-	Lanes []Lane // one for each node; nil unless the transport is the production one
+	Lanes []batchsize.Lane // one for each node; nil unless the transport is the production one
 
 	mu                 sync.Mutex        // guards the rest, and the tickets
 	attempts, renewals int               // in flight
@@ -56,11 +50,11 @@ func (g *Gate) batch() int {
 	if len(g.Lanes) == 0 {
 		return batchsize.Default
 	}
-	return max(ofQuorum(g.Lanes, Lane.BatchLimit), leastBatch)
+	return max(ofQuorum(g.Lanes, batchsize.Lane.BatchLimit), leastBatch)
 }
 
 // ofQuorum returns the highest value that a quorum of the lanes reaches.
-func ofQuorum[T ~int | ~int64](lanes []Lane, value func(Lane) T) T {
+func ofQuorum[T ~int | ~int64](lanes []batchsize.Lane, value func(batchsize.Lane) T) T {
 	if len(lanes) == 1 {
 		return value(lanes[0])
 	}
@@ -88,7 +82,7 @@ func (g *Gate) overbooked() bool {
 	if g.booked == 0 || len(g.Lanes) == 0 {
 		return false
 	}
-	return g.booked > ofQuorum(g.Lanes, Lane.Throughput)
+	return g.booked > ofQuorum(g.Lanes, batchsize.Lane.Throughput)
 }
 
 // booking returns the renewals that a watch books.
@@ -130,7 +124,7 @@ func (g *Gate) ShortageFor(locks, held int, ttl time.Duration) Shortage {
 	if g.failing || !g.overbooked() {
 		return NotOverbooked
 	}
-	needed, throughput := batchsize.PerHour(locks)*booking(ttl), ofQuorum(g.Lanes, Lane.Throughput)
+	needed, throughput := batchsize.PerHour(locks)*booking(ttl), ofQuorum(g.Lanes, batchsize.Lane.Throughput)
 	others := g.booked - batchsize.PerHour(held)*booking(ttl)
 	// Other locks stop at the throughput, but nested ones can book up to half as much again. So while others hold
 	// the room, what is booked understates what would fit.
@@ -143,7 +137,7 @@ func (g *Gate) ShortageFor(locks, held int, ttl time.Duration) Shortage {
 // AboveLimit reports whether the nodes would need more than 7/10 of the TTL to renew so many locks. Not even nested
 // attempts get that many: from 2/3 on, the renewals are so late that a lane sends nothing else.
 func (g *Gate) AboveLimit(locks int, ttl time.Duration) bool {
-	return len(g.Lanes) > 0 && batchsize.PerHour(locks)*batchsize.Rate(10, 7*ttl) > ofQuorum(g.Lanes, Lane.Throughput)
+	return len(g.Lanes) > 0 && batchsize.PerHour(locks)*batchsize.Rate(10, 7*ttl) > ofQuorum(g.Lanes, batchsize.Lane.Throughput)
 }
 
 // Full reports whether only nested attempts pass.

@@ -1,6 +1,6 @@
 package gate
 
-import "driftlock/redlock/internal/batchsize"
+import "driftlock/internal/lock/batchsize"
 
 // reserveShare is the part of the booked renewals that the locks of the first depth may add.
 const reserveShare = 16

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/redlock/internal/batchsize"
+	"driftlock/internal/lock/batchsize"
 )
 
 // A steadyLane has this throughput.
@@ -27,7 +27,7 @@ func TestShortageFor(t *testing.T) {
 		{170, 0, 100, AboveBooked},
 		{210, 100, 0, AboveBooked},
 	} {
-		g := &Gate{Lanes: []Lane{steadyLane(batchsize.Rate(200, ttl))}}
+		g := &Gate{Lanes: []batchsize.Lane{steadyLane(batchsize.Rate(200, ttl))}}
 		for range c.held + c.others {
 			g.Book(ttl)
 		}

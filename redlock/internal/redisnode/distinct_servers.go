@@ -4,8 +4,8 @@ package redisnode
 
 import (
 	"context"
-	"driftlock/redlock/internal/batch"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/batch"
+	"driftlock/internal/lock/store"
 	"errors"
 	"reflect"
 	"regexp"
@@ -19,13 +19,13 @@ import (
 
 // checkNodes refuses a server that is there twice: its answer would count twice, and a quorum
 // of answers could come from less than half of the servers.
-func CheckNodes(nodes []store.Node) (err error) {
+func CheckNodes[N store.Node](nodes []N) (err error) {
 	for i, n := range nodes {
 		if IsNil(n) {
 			err = errors.Join(err, batch.BadArgument("node %d is nil", i))
 			continue
 		}
-		if r, ok := n.(*RedisNode); ok {
+		if r, ok := any(n).(*RedisNode); ok {
 			err = errors.Join(err, CheckClient(i, r.client))
 		}
 		for j, m := range nodes[:i] {
@@ -86,7 +86,7 @@ func same(n, m store.Node) bool {
 // client of Sentinel does, and one with a dialer of its own: several of them have the same
 // address and different servers.
 func addressOf(n store.Node) string {
-	if r, ok := n.(*RedisNode); ok {
+	if r, ok := any(n).(*RedisNode); ok {
 		switch c := r.client.(type) {
 		case *redis.Client:
 			dialer := runtime.FuncForPC(reflect.ValueOf(c.Options().Dialer).Pointer()).Name()

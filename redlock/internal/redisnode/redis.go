@@ -4,8 +4,8 @@ package redisnode
 
 import (
 	"context"
-	"driftlock/redlock/internal/batch"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/batch"
+	"driftlock/internal/lock/store"
 	"errors"
 	"fmt"
 	"io"

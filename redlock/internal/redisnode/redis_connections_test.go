@@ -2,7 +2,7 @@ package redisnode
 
 import (
 	"context"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/store"
 	"errors"
 	"net"
 	"os"

@@ -2,7 +2,7 @@ package redisnode
 
 import (
 	"driftlock/internal/lock/simhook"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/store"
 	"time"
 )
 

@@ -7,7 +7,7 @@ import (
 	"context"
 	"driftlock/internal/lock/defaults"
 	"driftlock/internal/lock/simhook"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/store"
 	"errors"
 	"fmt"
 	"io"

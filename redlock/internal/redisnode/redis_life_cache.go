@@ -4,7 +4,7 @@ package redisnode
 
 import (
 	"driftlock/internal/lock/simhook"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/store"
 	"log/slog"
 	"runtime"
 	"sync"

@@ -5,7 +5,7 @@ package redisnode
 import (
 	"context"
 	"driftlock/clock"
-	"driftlock/redlock/internal/batch"
+	"driftlock/internal/lock/broadcast"
 	"errors"
 	"net"
 	"slices"
@@ -25,7 +25,7 @@ const (
 
 // Listen implements Listener. A release publishes a message on the channel that has the name of the key.
 func (n *RedisNode) Listen(key string, released func()) (stop func()) {
-	return n.Subscribe(key, batch.SkipPleas(released), func() {})
+	return n.Subscribe(key, broadcast.SkipPleas(released), func() {})
 }
 
 // listen implements subscriber.

@@ -3,7 +3,7 @@
 package redisnode
 
 import (
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/store"
 	"errors"
 	"fmt"
 	"net"

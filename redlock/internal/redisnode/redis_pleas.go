@@ -3,8 +3,8 @@
 package redisnode
 
 import (
+	"driftlock/internal/lock/store"
 	"driftlock/redlock/internal/waitlist"
-	"driftlock/redlock/store"
 
 	"github.com/redis/go-redis/v9"
 )

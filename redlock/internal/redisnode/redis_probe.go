@@ -5,8 +5,8 @@ package redisnode
 import (
 	"cmp"
 	"context"
-	"driftlock/redlock/internal/batch"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/batch"
+	"driftlock/internal/lock/store"
 	"errors"
 	"io"
 	"math"

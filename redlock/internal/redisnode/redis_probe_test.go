@@ -2,7 +2,7 @@ package redisnode
 
 import (
 	"context"
-	"driftlock/redlock/internal/batch"
+	"driftlock/internal/lock/batch"
 	"io"
 	"net"
 	"sync/atomic"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"driftlock/redlock"
+	"driftlock/internal/lock/store"
 	"driftlock/sim/node"
 )
 
@@ -20,7 +20,7 @@ func (c *Cluster) RunID(server int, booted int64) string {
 }
 
 // Life returns the present life of a server, with its uptime in whole seconds. The caller must not change it.
-func (c *Cluster) Life(server int) *redlock.Life {
+func (c *Cluster) Life(server int) *store.Life {
 	s, conf := c.Servers[server], &c.Scenario.Nodes[server]
 	booted := s.Booted(c.Now)
 	uptime := time.Duration(c.Now - booted).Truncate(time.Second)
@@ -29,7 +29,7 @@ func (c *Cluster) Life(server int) *redlock.Life {
 	}
 	switch {
 	case s.life == nil || s.lifeBegan != booted:
-		s.life = &redlock.Life{ID: c.RunID(server, booted), Uptime: uptime, IsDurable: conf.Persistence == node.Always}
+		s.life = &store.Life{ID: c.RunID(server, booted), Uptime: uptime, IsDurable: conf.Persistence == node.Always}
 		s.life.IsRestart = s.hasLoadedKeys && conf.TellsStart
 		s.lifeBegan = booted
 	case s.life.Uptime != uptime:

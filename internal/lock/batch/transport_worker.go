@@ -6,8 +6,8 @@ import (
 	"cmp"
 	"context"
 	"driftlock/clock"
-	"driftlock/redlock/internal/batchsize"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/batchsize"
+	"driftlock/internal/lock/store"
 	"fmt"
 	"runtime"
 	"sync"
@@ -198,10 +198,10 @@ func (w *worker) ApplySize() {
 	}
 }
 
-// BatchLimit implements gate.Lane.
+// BatchLimit implements batchsize.Lane.
 func (w *worker) BatchLimit() int { return int(w.limit.Load()) }
 
-// Throughput implements gate.Lane.
+// Throughput implements batchsize.Lane.
 func (w *worker) Throughput() batchsize.PerHour { return batchsize.PerHour(w.rate.Load()) }
 
 // gather lets the callers who are about to ask join the batch. Without that, many goroutines get a tenth

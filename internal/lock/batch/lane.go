@@ -2,10 +2,10 @@ package batch
 
 import (
 	"cmp"
+	"driftlock/internal/lock/batchsize"
 	"driftlock/internal/lock/broadcast"
 	"driftlock/internal/lock/defaults"
-	"driftlock/redlock/internal/batchsize"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/store"
 	"errors"
 	"fmt"
 	"maps"
@@ -75,8 +75,6 @@ const forever = time.Duration(math.MaxInt64)
 //   - It knows the deadlines of its locks, so it orders a backlog of requests by deadline.
 //   - It reserves a share of each batch for releases and acquires. It gives up that share while renewals are falling
 //     behind.
-//
-// Lane is exported for the simulator. It may change in any release.
 type Lane struct {
 	Node int // set in every reply
 

@@ -2,7 +2,7 @@ package batch
 
 import (
 	"context"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/store"
 	"fmt"
 	"sync"
 	"sync/atomic"

@@ -1,7 +1,7 @@
 package batch
 
 import (
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/store"
 	"errors"
 	"fmt"
 )

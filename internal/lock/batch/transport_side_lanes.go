@@ -3,8 +3,8 @@
 package batch
 
 import (
-	"driftlock/redlock/internal/batchsize"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/batchsize"
+	"driftlock/internal/lock/store"
 	"maps"
 	"runtime"
 	"slices"

@@ -5,11 +5,10 @@ package batch
 import (
 	"context"
 	"driftlock/clock"
+	"driftlock/internal/lock/batchsize"
 	"driftlock/internal/lock/broadcast"
 	"driftlock/internal/lock/simhook"
-	"driftlock/redlock/internal/gate"
-	"driftlock/redlock/internal/lease"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/store"
 	"errors"
 	"fmt"
 	"iter"
@@ -46,7 +45,12 @@ type transportState struct {
 	endProbes context.CancelFunc
 }
 
-func NewTransport(nodes []store.Node, c clockwork.Clock) *Transport {
+// NewTransport returns the production transport over at most 64 nodes. It sends all requests that wait for a node as one
+// batch. Its timeouts run on clock c; the node itself decides how long a batch may take.
+//
+// After Close, broadcasts yield ErrClosed. Close waits up to a second until the requests that were accepted have been
+// answered, and names the nodes that did not answer. Releases that a node has not confirmed by then are not sent again.
+func NewTransport[N store.Node](nodes []N, c clockwork.Clock) *Transport {
 	t := &Transport{clock: c, origin: c.Now(), transportState: new(transportState)}
 	t.open, t.endProbes = context.WithCancel(context.Background())
 	for i, n := range nodes {
@@ -78,7 +82,7 @@ func (t *Transport) NodeName(i int) string {
 
 // Listen implements Listener.
 func (t *Transport) Listen(key string, released func()) (stop func()) {
-	return t.Subscribe(key, SkipPleas(released), func() {})
+	return t.Subscribe(key, broadcast.SkipPleas(released), func() {})
 }
 
 // listen implements subscriber. In a simulation it does not listen, because that takes goroutines.
@@ -91,7 +95,7 @@ func (t *Transport) Subscribe(key string, heard func(string), subscribed func())
 		return func() {}
 	}
 	var missing atomic.Int64
-	missing.Store(int64(min(t.subscribers(), lease.Quorum(len(t.routes)))))
+	missing.Store(int64(min(t.subscribers(), len(t.routes)/2+1)))
 	for _, r := range t.routes {
 		var wasConfirmed atomic.Bool
 		confirmed := func() {
@@ -158,7 +162,7 @@ func (t *Transport) ShardsOf(key string) (shards string) {
 }
 
 // mainLanes returns the worker of each node for keys without a shard.
-func (t *Transport) MainLanes() (all []gate.Lane) {
+func (t *Transport) MainLanes() (all []batchsize.Lane) {
 	for _, r := range t.routes {
 		all = append(all, r.main)
 	}
@@ -166,7 +170,7 @@ func (t *Transport) MainLanes() (all []gate.Lane) {
 }
 
 // lanesOf returns the worker of each node for key.
-func (t *Transport) LanesOf(key string) (all []gate.Lane) {
+func (t *Transport) LanesOf(key string) (all []batchsize.Lane) {
 	for _, r := range t.routes {
 		all = append(all, r.workerOf(key))
 	}

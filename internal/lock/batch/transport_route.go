@@ -4,8 +4,8 @@ package batch
 
 import (
 	"context"
-	"driftlock/redlock/internal/batchsize"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/batchsize"
+	"driftlock/internal/lock/store"
 	"slices"
 	"sync"
 	"time"

@@ -2,8 +2,7 @@ package batch
 
 import (
 	"driftlock/internal/lock/broadcast"
-	"driftlock/redlock/internal/waitlist"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/store"
 )
 
 // A subscriber is a Listener whose subscription takes time to begin, and may break. Its Listen does not report a
@@ -15,7 +14,7 @@ type subscriber interface {
 }
 
 // listenOf returns the function by which a node or transport reports releases; nil if it has none.
-func ListenOf(source any) waitlist.Listen {
+func ListenOf(source any) func(key string, heard func(message string), subscribed func()) (stop func()) {
 	switch l := source.(type) {
 	case subscriber:
 		return l.Subscribe
@@ -25,13 +24,4 @@ func ListenOf(source any) waitlist.Listen {
 		return func(key string, heard func(string), _ func()) func() { return l.Listen(key, func() { heard("") }) }
 	}
 	return nil
-}
-
-// skipPleas turns the callback of a Listener, which wants only releases, into that of a subscriber.
-func SkipPleas(released func()) (heard func(message string)) {
-	return func(message string) {
-		if !waitlist.IsPlea(message) {
-			released()
-		}
-	}
 }

@@ -55,3 +55,9 @@ func (t *Throughput) Rate() PerHour {
 	}
 	return t.median
 }
+
+// A Lane says what one node can take. Its methods do not block.
+type Lane interface {
+	BatchLimit() int
+	Throughput() PerHour
+}

@@ -5,10 +5,10 @@ package batch
 import (
 	"context"
 	"driftlock/clock"
+	"driftlock/internal/lock/alarm"
+	"driftlock/internal/lock/batchsize"
 	"driftlock/internal/lock/broadcast"
-	"driftlock/redlock/internal/alarm"
-	"driftlock/redlock/internal/batchsize"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/store"
 	"runtime"
 	"sync"
 	"time"

@@ -2,7 +2,7 @@ package batch
 
 import (
 	"driftlock/internal/lock/broadcast"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/store"
 	"time"
 )
 

@@ -2,7 +2,7 @@ package batch
 
 import (
 	"container/heap"
-	"driftlock/redlock/store"
+	"driftlock/internal/lock/store"
 	"slices"
 	"time"
 )
