@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"driftlock/sim"
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/text/page"
+	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -17,7 +19,7 @@ import (
 func TestEachKeyOfALeaseHasItsHolder(t *testing.T) {
 	sc := scenario.Plain(1, 1)
 	sc.Clients[0].Steps, sc.Network = nil, scenario.Scenario{}.Network
-	h, err := sim.Run(sc, simtest.InBubble(t), simtest.LockKeys("lock"), sim.Do(func(p *sim.Process) {
+	h, err := world.Run(sc, simtest.InBubble(t), simtest.LockKeys("lock"), sim.Do(func(p *sim.Process) {
 		rdb := simredis.Client(p, "A")
 		for _, value := range []string{"first", "second"} {
 			rdb.SetNX(p.Context(), "lock", value, 5*time.Second)
@@ -29,7 +31,7 @@ func TestEachKeyOfALeaseHasItsHolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	var text strings.Builder
-	if err := page.HTML(&text, h, sim.Check(h), page.Options{}); err != nil {
+	if err := page.HTML(&text, h, verdict.Check(h), page.Options{}); err != nil {
 		t.Fatal(err)
 	}
 	var chart struct {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"driftlock/internal/job"
-	"driftlock/sim"
+	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/scenario"
 )
@@ -47,7 +47,7 @@ func TestViolationReplaysFromItsFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := sim.Test(sc, world.Do(late))
+	v, err := outcome.Test(sc, world.Do(late))
 	if err != nil || v.OK() || v.Worst().Text != first.Text || len(v.Mismatch(sc.Expect)) > 0 {
 		t.Errorf("the sweep says %q, and its scenario %v, %v", first.Text, v.Err(), err)
 	}

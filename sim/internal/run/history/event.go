@@ -8,7 +8,9 @@ import (
 
 // An Event is something that happened. Its Kind says what the other fields mean. A field that means
 // nothing is 0, but Client and Node are then -1.
-type Event struct {
+//
+// It is an alias of a struct literal, so that sim.Event can be the same type, and still show its fields in go doc.
+type Event = struct {
 	At     int64 // true time in nanoseconds
 	Local  int64 // what the machine's clock showed: a node's wall clock, or the clock that the client uses
 	Value  int64

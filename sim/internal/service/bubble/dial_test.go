@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"driftlock/sim"
+	"driftlock/sim/internal/run/history"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
@@ -92,7 +93,7 @@ func TestControlSeesTheResolvedAddress(t *testing.T) {
 	wantNote(t, h, "dial store:7: the Control function of the dialer refused its simulated address 198.51.100.2:7")
 }
 
-func wantNote(t *testing.T, h *sim.History, text string) {
+func wantNote(t *testing.T, h *history.History, text string) {
 	t.Helper()
 	for i := range h.All {
 		if strings.Contains(h.Text(h.All[i].Note), text) {

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"driftlock/sim"
+	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -150,7 +151,7 @@ func TestExitAfterSIGTERM(t *testing.T) {
 		}
 		os.Exit(3)
 	})
-	if err := sim.Check(h).Err(); err != nil || starts.Load() != 3 || !global.TryLock() {
+	if err := verdict.Check(h).Err(); err != nil || starts.Load() != 3 || !global.TryLock() {
 		t.Errorf("%d starts: %v", starts.Load(), err)
 	}
 }

@@ -13,13 +13,14 @@ import (
 	"driftlock/internal/testkit/child"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
+	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/text/story"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/simtest"
 )
 
 // trace returns the lines of a run that are about logs.
-func trace(h *sim.History, f story.Filter) (text string) {
+func trace(h *history.History, f story.Filter) (text string) {
 	for line := range story.Select(h, verdict.Verdict{}, f) {
 		if strings.Contains(line.Text, "log") {
 			text += line.Text + "\n"

@@ -16,8 +16,10 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
+	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/scheduler"
+	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 
@@ -27,7 +29,7 @@ import (
 const second = clock.Duration(time.Second)
 
 // on runs code on one of the clients of run.
-func on(t *testing.T, client string, code sim.Workload, faults ...scenario.Fault) *sim.History {
+func on(t *testing.T, client string, code sim.Workload, faults ...scenario.Fault) *history.History {
 	t.Helper()
 	machines.Need(t)
 	h, err := run(t, func(p *sim.Process) {
@@ -129,7 +131,7 @@ func TestHoldsTakesTheMachinesTime(t *testing.T) {
 		time.Sleep(3 * time.Second)
 	}, scenario.Fault{Kind: "step", On: "c1", At: 3 * second, By: second})
 	var ends []time.Duration
-	for _, lease := range sim.Check(h).Leases {
+	for _, lease := range verdict.Check(h).Leases {
 		ends = append(ends, time.Duration(lease.Deadline))
 	}
 	if fmt.Sprint(ends) != "[6s 4s]" {
@@ -260,7 +262,7 @@ func TestParallelRunsRepeat(t *testing.T) {
 			t.Parallel()
 			sc := scenario.Plain(3, 1)
 			for sc.Seed = range uint64(200) {
-				h, err := sim.Run(sc, simtest.InBubble(t), sim.Do(racy))
+				h, err := world.Run(sc, simtest.InBubble(t), sim.Do(racy))
 				if err != nil {
 					t.Fatal(err)
 				}

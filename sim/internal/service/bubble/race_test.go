@@ -15,6 +15,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/run/racedetector"
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 )
@@ -93,7 +94,7 @@ func TestNoFalseRace(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			for _, aimed := range []scenario.AimedKind{"", fault.PauseBefore, fault.PauseAfterReply, fault.CrashAfter} {
 				var made atomic.Int64
-				h, err := sim.Run(busyScenario(aimed), simtest.InBubble(t), sim.Do(besideNoise(calls[name], &made)))
+				h, err := world.Run(busyScenario(aimed), simtest.InBubble(t), sim.Do(besideNoise(calls[name], &made)))
 				if err != nil {
 					t.Fatal(aimed, err)
 				}
@@ -110,7 +111,7 @@ func TestNoFalseRaceInFailure(t *testing.T) {
 	for name, prepare := range failingCalls {
 		t.Run(name, func(t *testing.T) {
 			defer func() { child.Match(t, fmt.Sprint(recover()), name) }()
-			sim.Run(busyScenario(fault.PauseBefore), simtest.InBubble(t), sim.Do(besideNoise(prepare, new(atomic.Int64))))
+			world.Run(busyScenario(fault.PauseBefore), simtest.InBubble(t), sim.Do(besideNoise(prepare, new(atomic.Int64))))
 		})
 	}
 }

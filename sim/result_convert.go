@@ -1,0 +1,72 @@
+package sim
+
+// The engine's results have many fields that only its reports need. Users get copies without those.
+
+import (
+	"slices"
+
+	"driftlock/sim/internal/outcome"
+	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/verdict"
+)
+
+func init() { outcome.PublicVerdict = func(v *verdict.Verdict) any { return verdictOf(v) } }
+
+func verdictOf(v *verdict.Verdict) Verdict {
+	return Verdict{
+		Violations: convert(v.Violations, violationOf),
+		Unmet:      convert(v.Unmet, func(a verdict.Assumption) Assumption { return Assumption(a) }),
+		Leases:     convert(v.Leases, leaseOf),
+		Warnings:   v.Warnings,
+		Hash:       v.Hash,
+	}
+}
+
+// engine returns as much of the engine's verdict as the methods of Verdict need.
+func (v Verdict) engine() verdict.Verdict {
+	return verdict.Verdict{
+		Violations: convert(v.Violations, Violation.engine),
+		Unmet:      convert(v.Unmet, func(a Assumption) verdict.Assumption { return verdict.Assumption(a) }),
+		Leases:     convert(v.Leases, Lease.engine),
+	}
+}
+
+func violationOf(x verdict.Violation) Violation {
+	return Violation{Invariant: x.Invariant, At: x.At, Key: x.Key, Text: x.Text, Margin: x.Margin, Excused: x.Excused}
+}
+
+func (x Violation) engine() verdict.Violation {
+	return verdict.Violation{Invariant: x.Invariant, At: x.At, Key: x.Key, Text: x.Text, Margin: x.Margin, Excused: x.Excused}
+}
+
+func leaseOf(l verdict.Lease) Lease {
+	return Lease{
+		Client: l.Client, Key: l.Key, Owner: l.Owner, Released: l.Released,
+		Granted: l.Granted, Deadline: l.Deadline, TrustEnds: l.TrustEnds, ExclusionEnds: l.ExclusionEnds,
+	}
+}
+
+func (l Lease) engine() verdict.Lease {
+	return verdict.Lease{TrustEnds: l.TrustEnds, ExclusionEnds: l.ExclusionEnds}
+}
+
+// A History embeds its recording, because the tests of the databases read its calls, and their module cannot import package
+// history. The alias keeps the field unexported.
+type recording = history.History
+
+// show makes h show a run. It returns h, or nil if there is no run.
+func (h *History) show(run *history.History) *History {
+	if run == nil {
+		return nil
+	}
+	*h = History{Scenario: run.Scenario, All: run.All, End: run.End, recording: run}
+	return h
+}
+
+func convert[From, To any](list []From, to func(From) To) []To {
+	converted := slices.Grow([]To(nil), len(list))
+	for _, element := range list {
+		converted = append(converted, to(element))
+	}
+	return converted
+}
