@@ -1,0 +1,54 @@
+package exchange
+
+// A packed scenario is the text of a scenario file as one word, which a test prints for those who have only its log. Later
+// releases read it for as long as they read the file. It has no quotes, so no shell and no JSON log changes it, and it has a
+// checksum, so a part of it is refused. It has no slash and no dot either, so Locate finds no test for it.
+
+import (
+	"bytes"
+	"compress/zlib"
+	"encoding/base64"
+	"encoding/json/jsontext"
+	"errors"
+	"fmt"
+	"strings"
+
+	"driftlock/internal/textfile"
+	"driftlock/sim/scenario"
+)
+
+// PackedPrefix begins a packed scenario.
+const PackedPrefix = "packed:"
+
+var errDamaged = errors.New("the packed scenario is incomplete or damaged: copy all of it from the log, without line breaks")
+
+// Pack returns a scenario as one word.
+func Pack(sc scenario.Scenario) string {
+	text := jsontext.Value(sc.AppendJSON(nil))
+	text.Compact() // after an error, the text is only longer
+	var packed bytes.Buffer
+	w, _ := zlib.NewWriterLevel(&packed, zlib.BestCompression) // the level is valid, and a buffer takes every write
+	w.Write(text)
+	w.Close()
+	return PackedPrefix + base64.RawURLEncoding.EncodeToString(packed.Bytes())
+}
+
+// Unpack reads what Pack has returned. It has the limits and the checks of a file.
+func Unpack(word string) (scenario.Scenario, error) {
+	packed, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(word, PackedPrefix))
+	if err != nil {
+		return scenario.Scenario{}, errDamaged
+	}
+	r, err := zlib.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		return scenario.Scenario{}, errDamaged
+	}
+	text, err := textfile.ReadAll(r)
+	if errors.Is(err, textfile.ErrTooLarge) {
+		return scenario.Scenario{}, fmt.Errorf("the packed scenario: %w", err)
+	}
+	if err != nil {
+		return scenario.Scenario{}, errDamaged
+	}
+	return scenario.Parse("the packed scenario", text)
+}
