@@ -137,7 +137,9 @@ func (id CallID) Hash() uint64 {
 }
 
 func (id CallID) String() string {
-	switch {
+	switch _, kind, isMail := fault.CutMailKey(id.Key); {
+	case id.Name == scenario.CallSend && isMail:
+		return kind + prose.If(id.Site != "", " at "+id.Site)
 	case id.Name == fault.AtFake:
 		return id.Key + prose.If(id.Site != "", " at "+id.Site)
 	case id.Site == "":

@@ -14,6 +14,11 @@ type Trip struct {
 	// be a statement that has failed while it was prepared, or a fake's use of a resource.
 	IsRefused, IsAside bool
 
+	// IsMail says that the call is a message of sim.Mailbox. It has no connection, and its reply is a call of its own.
+	// Stack is the number of the stack that has sent it, because the simulator records it on a goroutine of its own.
+	IsMail bool
+	Stack  int
+
 	// LacksCluster says that a standalone Redis has refused a command of Redis Cluster.
 	LacksCluster bool
 

@@ -17,8 +17,11 @@ func IsInFake(c *history.Call) bool { return IsLocal(c.Name) && c.Trip.IsAside }
 // IsToRedis reports whether a call is a command that a Redis client has sent.
 func IsToRedis(c *history.Call) bool { return c.IsCommand() && !IsToFake(c) }
 
-// NameOf returns what a report calls a call. For a fake, that is the user's name for the operation.
+// NameOf returns what a report calls a call. For a fake, that is the user's name for the operation, and for mail its kind.
 func NameOf(c *history.Call) string {
+	if _, kind, _ := fault.CutMailKey(c.Key); c.Trip.IsMail {
+		return kind
+	}
 	if IsToFake(c) {
 		return c.Key
 	}

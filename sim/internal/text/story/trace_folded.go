@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/scenario"
 )
 
@@ -16,13 +17,14 @@ type foldedCalls []foldedCall
 type foldedCall struct {
 	client, name, reply string
 	servers             []string
+	isMail              bool // so it has no reply
 }
 
-func (list *foldedCalls) add(client, name, reply, server string) {
+func (list *foldedCalls) add(client, name, reply, server string, isMail bool) {
 	i := slices.IndexFunc(*list, func(c foldedCall) bool { return c.client == client && c.name == name && c.reply == reply })
 	if i < 0 {
 		i = len(*list)
-		*list = append(*list, foldedCall{client: client, name: name, reply: reply})
+		*list = append(*list, foldedCall{client: client, name: name, reply: reply, isMail: isMail})
 	}
 	(*list)[i].servers = append((*list)[i].servers, server)
 }
@@ -33,8 +35,8 @@ func (list foldedCalls) summary(requests int) string {
 	const longestList = 120
 	var texts, clients, servers []string
 	for _, c := range list {
-		reply := cmp.Or(c.reply, "no reply")
-		texts = append(texts, fmt.Sprintf("%s to %s: %s → %s", c.client, distinctNames(c.servers), c.name, reply))
+		reply := prose.If(!c.isMail, " → "+cmp.Or(c.reply, "no reply"))
+		texts = append(texts, fmt.Sprintf("%s to %s: %s%s", c.client, distinctNames(c.servers), c.name, reply))
 		clients = append(clients, c.client)
 		servers = append(servers, c.servers...)
 	}
