@@ -35,6 +35,7 @@ type Lease struct {
 	fence    int64         // its fencing token; 0: none
 	lag      clockLag      // of its lock's clock, if that is foreign
 	inferred bool          // from a named key or a critical section: no lock has reported it
+	promised bool          // see IsPromised
 	overtook bool          // it ended by a release that its holder had sent before the request that set the key
 }
 
@@ -228,7 +229,7 @@ func (c *Checker) exits(e *history.Event) bool { return event.EndsProgram(c.sc, 
 // areKeysKnown reports whether the history has the keys of a lease. Its lock may ask no node.
 func (c *Checker) areKeysKnown(l *Lease) bool {
 	of := &c.owners[l.grant.Owner]
-	return of.attempt > 0 || of.block > 0
+	return of.attempt > 0 || of.block > 0 || c.keys[l.grant.Key].voters > 0
 }
 
 // findKeys notes which blocks are those of a redlock's lease. A server may have its key under another name, because of
@@ -247,6 +248,10 @@ func (c *Checker) findKeys(l *Lease) {
 
 // excluded returns when a rival could first get a quorum.
 func (c *Checker) excluded(l *Lease) int64 {
+	if voters := c.keys[l.grant.Key].voters; voters > 0 {
+		l.promised, l.mustBlock = true, (voters+1)/2
+		return c.excludedFrom(l, l.Granted)
+	}
 	if !c.areKeysKnown(l) {
 		return l.TrustEnds
 	}
@@ -254,9 +259,14 @@ func (c *Checker) excluded(l *Lease) int64 {
 		c.findKeys(l)
 	}
 	l.mustBlock = c.mustBlock()
-	for at := l.Granted; ; {
+	return c.excludedFrom(l, l.Granted)
+}
+
+// excludedFrom is excluded from some instant on.
+func (c *Checker) excludedFrom(l *Lease, at int64) int64 {
+	for {
 		blocking, next := c.keepsOut(l, at)
-		if blocking < c.mustBlock() {
+		if blocking < l.mustBlock {
 			return at
 		}
 		at = next

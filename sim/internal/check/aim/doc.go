@@ -3,5 +3,6 @@
 //
 // It only chooses scenarios. A [Lab] runs and judges them. All that the search has done or left out is in its [ledger.Ledger].
 // calm.go, time_scales.go and inputs.go make the runs without faults; calls.go, places.go, clock_steps.go, outages.go and
-// drills.go plan the faults; work.go, variants.go and margins.go plan the measurements; aim.go runs all those by priority.
+// drills.go plan the faults; work.go, variants.go, margins.go and promises.go plan the measurements; aim.go runs all those by
+// priority.
 package aim

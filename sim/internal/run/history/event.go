@@ -84,6 +84,10 @@ const (
 	Requested // a process made a request; Note: what
 	Carried   // a client sent a TCP segment; Note: what; Value: when it arrives, LostOnWay or RefusedByHost
 	Accepted  // a client's program accepted a connection; Key: the address that was dialled
+
+	// Promised: a client, or a fake on the server Node, backs nobody but Owner for the lease on Key. Value: the reading
+	// of its clock until which it does so.
+	Promised
 )
 
 // These values of Sent, Answered and Wrote are not times.
@@ -95,7 +99,7 @@ const (
 // kindNames has the order of the constants.
 var kindNames = strings.Fields(`unknown started ended read slept asked sent executed dropped answered heard gave-up granted refused
 	extended unextended releasing released lost faulted healed holds wanted fenced wrote stored noted over used due ran failed
-	named writing entered left looked unmet killed requested carried accepted`)
+	named writing entered left looked unmet killed requested carried accepted promised`)
 
 // String returns a word such as "granted".
 func (k EventKind) String() string {

@@ -1,0 +1,27 @@
+package search
+
+import (
+	"driftlock/sim/internal/check/aim"
+	"driftlock/sim/internal/check/judge"
+	"driftlock/sim/internal/outcome"
+	"driftlock/sim/internal/space"
+)
+
+// This file repeats a run in which voters have granted a lease, and cuts the holder off. While its renewals succeed, no
+// holder trusts its lease for too long.
+
+// WithLapse makes that rerun for one case of a property. It returns its failure, or nil.
+func WithLapse(j judge.Judge, sp space.Space, passed *outcome.Outcome) *outcome.Outcome {
+	if len(passed.Verdict.Promises) == 0 {
+		return nil
+	}
+	return New(j, sp, Config{}).challengePromises(passed)
+}
+
+// challengePromises makes that rerun for a run that has passed. It returns a failure, which the caller must settle, or nil.
+func (s *Search) challengePromises(passed *outcome.Outcome) (failure *outcome.Outcome) {
+	if sc, ok := aim.DrawLapse(s.space, passed); ok {
+		_, failure = s.tryForOverlap(sc)
+	}
+	return failure
+}

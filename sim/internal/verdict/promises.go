@@ -1,0 +1,174 @@
+package verdict
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"driftlock/sim/internal/base/arith"
+	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/history"
+	"driftlock/sim/node"
+	"driftlock/sim/scenario"
+)
+
+// A promise (Process.Promises) keeps others out as a key on a server does. So it is a Block, and Checker.excluded counts it.
+
+// A Promise is a time in which a voter backs no rival. Its Node is a place, and its Owner is the client that it backs, or ""
+// for nobody. It is Forgotten in a restart, Freed if the voter takes it back, and Deleted if the voter backs another.
+type Promise struct {
+	Block
+	Renewed int64         // when the voter has last made it
+	Length  time.Duration // from then on, on the voter's clock
+}
+
+// IsPromised reports whether voters grant the lease. Its margin is then known even if it is a critical section.
+func (l Lease) IsPromised() bool { return l.promised }
+
+// PromisedLeases returns the leases and critical sections that voters grant.
+func PromisedLeases(v *Verdict) []Lease {
+	if len(v.Promises) == 0 {
+		return nil
+	}
+	reported := slices.DeleteFunc(slices.Clone(v.Leases), Lease.Inferred)
+	return slices.DeleteFunc(append(reported, v.sections...), func(l Lease) bool { return !l.promised })
+}
+
+// LastPromise returns the promise with whose end a rival could get a lease, or nil.
+func LastPromise(v *Verdict, l *Lease) *Promise {
+	for i := range slices.Backward(v.Promises) {
+		if p := &v.Promises[i]; p.backs(l) && p.From < p.To && p.To == l.ExclusionEnds {
+			return p
+		}
+	}
+	return nil
+}
+
+// backs reports whether a promise keeps the rivals of a lease out.
+func (p *Promise) backs(l *Lease) bool {
+	return p.Key == l.Key && (p.Owner == l.Client || p.Owner == "")
+}
+
+// notePromise renews the promise that a voter has on a key, or replaces it.
+func (c *Checker) notePromise(e *history.Event) {
+	voter, length := event.Voter(c.sc, e), event.PromisedFor(e)
+	var last *Promise
+	for i := len(c.Promises) - 1; i >= 0 && last == nil; i-- {
+		if p := &c.Promises[i]; p.Node == voter && p.set.Key == e.Key {
+			last = p
+		}
+	}
+	switch {
+	case last == nil:
+		c.keys[e.Key].voters++
+	case last.To <= e.At:
+	case length == 0:
+		last.To, last.Ends = e.At, Freed
+	case last.set.Owner != e.Owner:
+		last.To, last.Ends = e.At, Deleted
+	}
+	if last == nil || last.To <= e.At {
+		c.Promises = append(c.Promises, Promise{Block: Block{Node: voter, Key: c.h.Text(e.Key), Owner: c.h.Text(e.Owner), From: e.At, set: *e}})
+		last = &c.Promises[len(c.Promises)-1]
+	}
+	var away []node.Interval
+	var clock *node.Clock
+	if e.Client < 0 {
+		away, clock = c.nodes[e.Node].Away, &c.nodes[e.Node].Wall
+	} else {
+		away, clock = c.clients[e.Client].Away, c.clock(int(e.Client))
+	}
+	last.Renewed, last.Length, last.lapse = e.At, length, clock.Reach(e.At, event.PromisedUntil(e))
+	last.To = node.Past(away, last.lapse)
+}
+
+// forgetPromises ends those of a client whose program starts again.
+func (c *Checker) forgetPromises(e *history.Event) {
+	back := node.Past(c.clients[e.Client].Away, e.At)
+	for i := range c.Promises {
+		if p := &c.Promises[i]; p.set.Client == e.Client && back < p.To {
+			p.To, p.Ends = back, Forgotten
+		}
+	}
+}
+
+// promisesFor yields the blocks of the voters that keep the rivals of a lease out. A holder that is a voter sends itself no
+// grant, so its own vote lasts until it backs another client.
+func (c *Checker) promisesFor(l *Lease) iter.Seq[*Block] {
+	return func(yield func(*Block) bool) {
+		own := Block{Node: c.sc.PlaceOf(int(l.grant.Client)), Key: l.Key, From: l.Granted, To: scenario.Never}
+		isVoter := false
+		for i := range c.Promises {
+			switch p := &c.Promises[i]; {
+			case p.Key == l.Key && p.Node == own.Node:
+				isVoter = true
+				if !p.backs(l) && l.Granted <= p.From && p.From < p.To {
+					own.To = min(own.To, p.From)
+				}
+			case p.backs(l) && !yield(&p.Block):
+				return
+			}
+		}
+		if isVoter {
+			yield(&own)
+		}
+	}
+}
+
+// excludeSections notes when a rival could first get the lease of each section that voters grant. What excuses an overlap
+// with such a rival excuses that too. The holder may have renewed its lease by the time that the excuse ends.
+func (c *Checker) excludeSections() {
+	for i := range c.sections {
+		s := &c.sections[i]
+		if c.keys[s.grant.Key].voters == 0 || event.SectionLimit(c.h, &s.grant) > 1 {
+			continue
+		}
+		alone, at := [2]*Lease{s, s}, c.excluded(s)
+		for at < s.TrustEnds && c.isExcused(scenario.TwoHolders, suspect{sections: alone, from: at}) {
+			if ends := node.Past(c.pauses(alone), at); at < ends && ends < s.TrustEnds {
+				at = c.excludedFrom(s, ends)
+			} else {
+				at = s.TrustEnds
+			}
+		}
+		s.ExclusionEnds = at
+	}
+}
+
+// backedAgain returns when new promises keep the rivals of a lease out again, or else when its trust ends.
+func (c *Checker) backedAgain(l *Lease) int64 {
+	for b := range c.promisesFor(l) {
+		if b.From <= l.ExclusionEnds || b.From >= l.TrustEnds {
+			continue
+		}
+		if voters, _ := c.keepsOut(l, b.From); voters >= l.mustBlock {
+			return b.From
+		}
+	}
+	return l.TrustEnds
+}
+
+// backers names the other voters that back a holder when it gets its lease.
+func (c *Checker) backers(l *Lease) string {
+	var names []string
+	for b := range c.promisesFor(l) {
+		if b.Owner == l.Client && b.From <= l.Granted && l.Granted < b.To {
+			names = append(names, c.sc.Place(b.Node))
+		}
+	}
+	return scenario.Names(slices.Sorted(slices.Values(names)))
+}
+
+// promiseRemark ends the sentence about a lease that was trusted for too long with the last promise for it, if it had one.
+func (c *Checker) promiseRemark(l *Lease) string {
+	p := LastPromise(&c.Verdict, l)
+	if p == nil {
+		return ""
+	}
+	length := arith.Near(int64(p.Length), int64(p.Length))
+	fate := [...]string{Expired: "ran out", Freed: "was taken back", Forgotten: "was lost in a restart", Deleted: "was broken"}
+	return fmt.Sprintf(", when a promise of %s %s (made at %v, to back %s for %v)",
+		c.sc.Place(p.Node), fate[p.Ends], arith.Near(p.Renewed, int64(length)), cmp.Or(p.Owner, "nobody"), length)
+}
