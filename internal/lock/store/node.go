@@ -128,7 +128,7 @@ type Life struct {
 	ID        string        // differs after each start
 	Shard     string        // which of the node's servers it is, if the node has several
 	Uptime    time.Duration // the server has run for at least this long
-	IsRestart bool          // it is known to have run before
+	IsRestart bool          // it has run before, or must be treated so
 	IsDurable bool          // its start has cost it no key, because it syncs each write or has been a replica since
 }
 

@@ -192,12 +192,26 @@ func (q *lifeQuery) learnLife(ctx context.Context, since time.Time) (*store.Life
 	if isYoung && server.shard != "" && server.isOtherThan(ctx, life.ID) {
 		return nil, nil // the key has been redirected, so the new ID proves no restart
 	}
-	life.IsRestart = life.IsRestart || known != nil || beganLongAfter(life, since)
+	life.IsRestart = life.IsRestart || known != nil || beganLongAfter(life, since) || isYoung && !server.isForDevelopment()
 	if isYoung && (life.IsRestart || isAboveZero(text, "aof_enabled")) { // its peers may yet show that it has restarted
 		life.IsDurable = server.isDurable(ctx, life.ID)
 	}
 	server.life.latest.Store(life)
 	return life, nil
+}
+
+// isForDevelopment reports whether a young server without a sign of a restart is taken for new. A server that has restarted
+// empty looks just like a new one, so elsewhere each is waited out.
+func (n *RedisNode) isForDevelopment() bool {
+	c, ok := n.client.(interface{ Options() *redis.Options })
+	return ok && isOnThisMachine(c.Options().Network, c.Options().Addr)
+}
+
+// isOnThisMachine judges an address by its text. It looks up no name.
+func isOnThisMachine(network, addr string) bool {
+	host, _, err := net.SplitHostPort(addr)
+	ip := net.ParseIP(host)
+	return network == "unix" || err == nil && (host == "" || host == "localhost" || ip.IsLoopback() || ip.IsUnspecified())
 }
 
 // beganLongAfter reports whether a server has started over a minute after its client's first lock was built. It is then
