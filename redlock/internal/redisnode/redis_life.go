@@ -174,6 +174,9 @@ func (q *lifeQuery) learnLife(ctx context.Context, since time.Time) (*store.Life
 			return nil, fmt.Errorf("asking when the server has started: %v", redact(err)) // not %w: the acquire was sent
 		}
 	}
+	if known == nil { // only then has it asked about memory
+		server.warnOfEviction(text)
+	}
 	life, err := parseLife(text, server.shard)
 	if err != nil {
 		q.noteSilence(err)
@@ -184,7 +187,6 @@ func (q *lifeQuery) learnLife(ctx context.Context, since time.Time) (*store.Life
 		return life, nil
 	}
 
-	server.warnOfEviction(text)
 	if life.Uptime > longestUptime {
 		server.warnOfBlindness(errUptimeIsDate)
 	}
@@ -251,14 +253,14 @@ func (n *RedisNode) warnOfBlindness(why error) {
 	WarnOnce(message, n.Name(), why)
 }
 
-// warnOfEviction reads the text of INFO. Without a limit on its memory, a server evicts nothing.
+// warnOfEviction reads the text of INFO, if that has the section on memory. Without a limit, a server evicts nothing.
 func (n *RedisNode) warnOfEviction(info string) {
 	policy := infoField(info, "maxmemory_policy")
-	mayEvict := policy != "" && policy != "noeviction" && isAboveZero(info, "maxmemory")
-	if mayEvict {
-		const message = "this server may evict a held lock when its memory is full, which gives two holders: use noeviction"
-		WarnOnce(message, n.Name(), errors.New("maxmemory-policy is "+policy))
+	if infoField(info, "used_memory") == "" || policy == "noeviction" || infoField(info, "maxmemory") == "0" {
+		return
 	}
+	const message = "this server may evict a held lock when its memory is full, which gives two holders: use noeviction"
+	WarnOnce(message, n.Name(), errors.New("maxmemory-policy is "+cmp.Or(policy, "not in INFO, so it was not checked")))
 }
 
 // isCut reports whether a connection has failed, as opposed to a server or a hook that refuses a command.
