@@ -182,12 +182,16 @@ func (q *lifeQuery) learnLife(ctx context.Context, since time.Time) (*store.Life
 		q.noteSilence(err)
 		return nil, nil
 	}
+	isDate := life.Uptime > longestUptime
+	if server.shard == "" { // a shard's INFO may have been redirected to another, which is as old
+		server.life.limitUptime(life)
+	}
 	if known != nil && known.ID == life.ID {
 		life.IsRestart, life.IsDurable = known.IsRestart, known.IsDurable
 		return life, nil
 	}
 
-	if life.Uptime > longestUptime {
+	if isDate {
 		server.warnOfBlindness(errUptimeIsDate)
 	}
 	isYoung := life.Uptime < defaults.LongestRestartWait

@@ -3,6 +3,7 @@
 package redisnode
 
 import (
+	"driftlock/internal/lock/defaults"
 	"driftlock/internal/lock/simhook"
 	"driftlock/internal/lock/store"
 	"log/slog"
@@ -22,6 +23,36 @@ type lifeCache struct {
 	Since  time.Time                  // when the first of them was built; zero in a simulation
 	latest atomic.Pointer[store.Life] // nil until the server has told its run ID
 	isMute atomic.Bool                // it will not tell it, because of an ACL, or because it is a proxy, a cluster or a fake
+
+	mu       sync.Mutex // guards the rest
+	id       string     // in the last answer
+	answered time.Time  // when that came, on the wall clock, which goes on while the machine sleeps
+	changed  time.Time  // when id last changed
+	doubted  time.Time  // when a life was first seen whose uptime can't be true; else zero
+}
+
+// limitUptime handles a new run ID that claims to be older than the last answer of the old one. Its uptime is then false,
+// or another server has taken the address. Either way keys may be missing, so its age counts from its first answer.
+func (c *lifeCache) limitUptime(life *store.Life) {
+	if c.Since.IsZero() {
+		return
+	}
+	now := time.Now()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.id != "" && c.id != life.ID {
+		switch {
+		case life.Uptime <= now.Sub(c.answered):
+			c.doubted = time.Time{}
+		case c.doubted.IsZero() || now.Sub(c.changed) > defaults.LongestRestartWait: // a proxy may change it all the time
+			c.doubted = now
+		}
+		c.changed = now
+	}
+	c.id, c.answered = life.ID, now.Round(0)
+	if !c.doubted.IsZero() {
+		life.Uptime = min(life.Uptime, now.Sub(c.doubted))
+	}
 }
 
 // lifeCaches has a *lifeCache for each client. The key is a weak pointer to the client's options, which a wrapper that
