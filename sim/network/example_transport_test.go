@@ -16,10 +16,9 @@ import (
 
 // A world has true time, a network and servers. Only one goroutine may use it.
 type world struct {
-	trueTime    *clockwork.FakeClock
-	serverClock clockwork.Clock
-	net         *network.Network
-	servers     []*node.Store
+	trueTime *clockwork.FakeClock
+	net      *network.Network
+	servers  []*node.Server
 }
 
 func (w *world) now() int64 { return w.trueTime.Now().UnixNano() }
@@ -66,7 +65,7 @@ func (t *transport) ask(server int, req redlock.Request, deadline int64) (reply 
 	if !t.carry(message, deadline) {
 		return silence
 	}
-	t.servers[server].Do(t.now(), t.serverClock.Now().UnixNano(), &req, &reply)
+	t.servers[server].Execute(t.now(), &req, &reply)
 	reply.Node, message.Reply = server, true
 	if !t.carry(message, deadline) {
 		return silence
@@ -86,13 +85,14 @@ func Example_transport() {
 	for _, factor := range []float64{0.01, 0.02} {
 		trueTime := clockwork.NewFakeClockAt(time.Unix(0, 0))
 		w := &world{
-			trueTime:    trueTime,
-			serverClock: clock.Drifting(trueTime, (1 * clock.Percent).Rate()),
-			net:         network.New(config, seed, []string{"c1", "c2"}, []string{"A", "B", "C"}),
-			servers:     []*node.Store{node.New(node.Config{}), node.New(node.Config{}), node.New(node.Config{})},
+			trueTime: trueTime,
+			net:      network.New(config, seed, []string{"c1", "c2"}, []string{"A", "B", "C"}),
+		}
+		for range 3 {
+			w.servers = append(w.servers, node.NewServer(node.Config{}, (1*clock.Percent).Rate()))
 		}
 		acquire := func(client int) redlock.Token {
-			slow := redlock.WithClock(clock.Drifting(trueTime, (-1 * clock.Percent).Rate()))
+			slow := redlock.WithClock(clock.Drifting(trueTime, -1*clock.Percent))
 			lock, err := redlock.Over(&transport{world: w, client: client}, slow, redlock.WithClockDriftFactor(factor))
 			if err != nil {
 				panic(err)

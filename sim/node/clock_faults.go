@@ -1,9 +1,6 @@
 package node
 
-import (
-	"driftlock/clock"
-	"driftlock/sim/internal/base/fault"
-)
+import "driftlock/clock"
 
 // changeClocks applies faults to the clocks. Faults of the same kind never overlap.
 func (m *Machine) changeClocks(usual clock.Rate, edges []edge) {
@@ -11,16 +8,17 @@ func (m *Machine) changeClocks(usual clock.Rate, edges []edge) {
 	for _, e := range edges {
 		jump := int64(0)
 		switch e.fault.Kind {
-		case fault.Step:
+		case ClockStep:
 			jump = int64(e.fault.By)
-		case fault.Freeze:
+		case ClockFreeze:
 			frozen = e.begins
-		case fault.Suspend:
+		case Suspend:
 			suspended = e.begins
-		case fault.Blackout:
+		case Blackout:
 			blackout = e.begins
-		case fault.Rate:
-			if rate = usual; e.begins {
+		case ClockRate:
+			rate = usual
+			if e.begins {
 				rate = e.fault.Rate
 			}
 		}

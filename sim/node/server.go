@@ -1,20 +1,47 @@
 package node
 
-import "driftlock/internal/lock/store"
+import (
+	"fmt"
 
-// A Server is a lock server: its keys, and the machine whose wall clock expires them.
+	"driftlock/clock"
+	"driftlock/sim/internal/base/fault"
+)
+
+// A Server is a lock server: its keys, and the machine whose wall clock expires them. It is not safe for concurrent use.
+//
+// A Server has no goroutine or timer. Its caller lets time pass, and hands over each request:
+//
+//  1. Drop a request that arrives while the server is down, as Down.Contains reports.
+//  2. Hold back a request that arrives during a pause, until the time that Paused.Skip returns.
+//  3. When a crash has ended, call [Server.Restart].
+//  4. Call [Server.Execute].
 type Server struct {
 	*Store
 	Machine
 }
 
-// Execute executes a request at a true time. It returns the server's wall clock, and when the key expires.
-func (s *Server) Execute(now int64, req *store.Request, reply *store.Reply) (wall, expires int64) {
+// NewServer returns a server without keys, whose clocks start at 0 and run at rate. It panics if the kind of a fault
+// is not a constant of [FaultKind].
+func NewServer(c Config, rate clock.Rate, faults ...Fault) *Server {
+	for _, f := range faults {
+		if f.Kind != Crash && !f.Kind.has(fault.Stalls|fault.ChangesClocks|fault.Refuses) {
+			panic(fmt.Sprintf("node: %q is no fault of a machine: use a constant of FaultKind, such as node.Pause", f.Kind))
+		}
+	}
+	s := &Server{Store: New(c)}
+	s.Plan(0, rate, &c, faults...)
+	return s
+}
+
+// Execute executes a request at true time now, and sets the reply. It returns what the server's wall clock shows in
+// nanoseconds, and the millisecond of that clock at which the key will expire, as [Store.Do] does.
+func (s *Server) Execute(now int64, req *Request, reply *Reply) (wall, expires int64) {
 	wall = s.Wall.At(now)
 	return wall, s.Do(now, wall, req, reply)
 }
 
-// Restart removes the keys that the server had not saved when it crashed. It had saved all writes until savedAt.
+// Restart removes the keys that the server has lost in a crash. With the persistence EverySecond or Snapshot, it keeps
+// the writes up to true time savedAt.
 func (s *Server) Restart(now, savedAt int64, p Persistence) {
 	switch p {
 	case EverySecond, Snapshot:

@@ -21,7 +21,7 @@ func Sections(v *Verdict) []Lease { return v.sections }
 
 // enter begins a section. Unless its code leaves it, it lasts until its machine crashes or the run ends.
 func (c *Checker) enter(e *history.Event) {
-	end := c.clients[e.Client].Crashes(e.At, c.h.End)
+	end := c.clients[e.Client].FirstCrash(e.At, c.h.End)
 	if c.sectionIndex == nil {
 		c.sectionIndex = map[event.Section]int{}
 	}

@@ -65,7 +65,7 @@ func due(c *Checker, a *attempt, b *Block, timeout, longest int64) int64 {
 		if wrong < 0 {
 			break
 		}
-		wait := line.AtMost(wrong, int64(c.sc.Lock.GiveUp)+int64(batch.LongestPause))
+		wait := line.LongestWait(wrong, int64(c.sc.Lock.GiveUp)+int64(batch.LongestPause))
 		again := wrong + wait + 3*longest // the client has sent the release again
 		if exited || max(wrong, wait) > unlimited || again >= expired {
 			return scenario.Never

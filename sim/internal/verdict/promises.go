@@ -73,7 +73,7 @@ func (c *Checker) notePromise(e *history.Event) {
 		c.Promises = append(c.Promises, Promise{Block: Block{Node: voter, Key: c.h.Text(e.Key), Owner: c.h.Text(e.Owner), From: e.At, set: *e}})
 		last = &c.Promises[len(c.Promises)-1]
 	}
-	var away []node.Interval
+	var away node.Intervals
 	var clock *node.Clock
 	if e.Client < 0 {
 		away, clock = c.nodes[e.Node].Away, &c.nodes[e.Node].Wall
@@ -81,12 +81,12 @@ func (c *Checker) notePromise(e *history.Event) {
 		away, clock = c.clients[e.Client].Away, c.clock(int(e.Client))
 	}
 	last.Renewed, last.Length, last.lapse = e.At, length, clock.Reach(e.At, event.PromisedUntil(e))
-	last.To = node.Past(away, last.lapse)
+	last.To = away.Skip(last.lapse)
 }
 
 // forgetPromises ends those of a client whose program starts again.
 func (c *Checker) forgetPromises(e *history.Event) {
-	back := node.Past(c.clients[e.Client].Away, e.At)
+	back := c.clients[e.Client].Away.Skip(e.At)
 	for i := range c.Promises {
 		if p := &c.Promises[i]; p.set.Client == e.Client && back < p.To {
 			p.To, p.Ends = back, Forgotten
@@ -127,7 +127,7 @@ func (c *Checker) excludeSections() {
 		}
 		alone, at := [2]*Lease{s, s}, c.excluded(s)
 		for at < s.TrustEnds && c.isExcused(scenario.TwoHolders, suspect{sections: alone, from: at}) {
-			if ends := node.Past(c.pauses(alone), at); at < ends && ends < s.TrustEnds {
+			if ends := c.pauses(alone).Skip(at); at < ends && ends < s.TrustEnds {
 				at = c.excludedFrom(s, ends)
 			} else {
 				at = s.TrustEnds

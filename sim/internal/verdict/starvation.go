@@ -1,7 +1,6 @@
 package verdict
 
 import (
-	"driftlock/sim/node"
 	"fmt"
 	"time"
 
@@ -64,7 +63,7 @@ func waits(c *Checker, wanted *history.Event, from, until, bound int64) {
 				held = max(held, l.TrustEnds)
 			}
 		}
-		if held = max(held, node.Past(c.clients[wanted.Client].Away, from)); held > from {
+		if held = max(held, c.clients[wanted.Client].Away.Skip(from)); held > from {
 			from = held // no client can get it, or the client is paused
 			continue
 		}

@@ -42,7 +42,7 @@ func LiveBound(sc *scenario.Scenario, asked []time.Duration) (bound int64, why s
 		}
 		line := m.clock(i)
 		waiting++
-		rounds = max(rounds, line.AtMost(from, wait+int64(sc.Lock.GiveUp)+timeout+liveTries*(int64(most)+2*timeout+2e6)))
+		rounds = max(rounds, line.LongestWait(from, wait+int64(sc.Lock.GiveUp)+timeout+liveTries*(int64(most)+2*timeout+2e6)))
 		for j := range reached {
 			if trip, ok := net.RoundTrip(i, j, from, last); ok && trip <= int64(scenario.MaxSpan) && line.At(from+trip)-line.At(from) < patience {
 				reached[j]++
@@ -52,7 +52,7 @@ func LiveBound(sc *scenario.Scenario, asked []time.Duration) (bound int64, why s
 	var free []int64 // how long keys may still live on each node that works
 	for i := range reached {
 		n := &m.nodes[sc.Server(i)]
-		live := n.Wall.AtMost(from, int64(slices.Max(ttls))+2e6)
+		live := n.Wall.LongestWait(from, int64(slices.Max(ttls))+2e6)
 		if live < scenario.Never && reached[i] == waiting && overlap(n.Away, from, last) < 0 {
 			free = append(free, live)
 		}

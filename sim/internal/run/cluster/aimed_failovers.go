@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"driftlock/sim/node"
 	"slices"
 
 	"driftlock/clock"
@@ -38,7 +37,7 @@ func (c *Cluster) failOverAfter(sent network.Message) {
 	after, server := c.failovers[i].after, c.Servers[sent.Node].real
 	c.failovers = slices.Delete(c.failovers, i, i+1)
 	at := c.Now + int64(after)
-	if at >= rules.CalmFrom(&c.Scenario) || node.Within(c.Servers[server].Down, at) {
+	if at >= rules.CalmFrom(&c.Scenario) || c.Servers[server].Down.Contains(at) {
 		return
 	}
 	f := scenario.Fault{Kind: fault.Failover, On: c.Scenario.Nodes[server].Name, At: clock.Duration(at), By: after + 1}

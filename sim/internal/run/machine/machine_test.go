@@ -1,10 +1,11 @@
 package machine
 
 import (
+	"testing"
+
 	"driftlock/clock"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
-	"testing"
 
 	"pgregory.net/rapid"
 )
@@ -61,7 +62,7 @@ func TestFaultsOfClocks(t *testing.T) {
 			t.Errorf("got %d, want %d", got, want)
 		}
 	}
-	if at := node.Past(m.Away, 42*second); at != 45*second {
+	if at := m.Away.Skip(42 * second); at != 45*second {
 		t.Errorf("awake at %d, want 45 s", at)
 	}
 }
@@ -74,7 +75,7 @@ func TestQuarantine(t *testing.T) {
 		{Kind: "crash", On: "m", At: 1000, For: 100},
 		{Kind: "step", On: "m", At: 1050, By: 5000},
 	}, "m", &node.Config{Quarantine: 1000})
-	if at := m.Serves(1000); at != 1500 {
+	if at := m.Recovery(1000); at != 1500 {
 		t.Errorf("serves again at %d, want 1500, because the clock runs twice as fast", at)
 	}
 }

@@ -1,7 +1,6 @@
 package world
 
 import (
-	"driftlock/sim/node"
 	"time"
 
 	"driftlock/sim/internal/base/arith"
@@ -27,7 +26,7 @@ func WallCount(c *cluster.Client, at int64) int64 { return c.Clock(scenario.Mono
 
 // WallAfter returns the true time at which a timer of c fires, if it is set to d at the true time from.
 func WallAfter(c *cluster.Client, from int64, d time.Duration) int64 {
-	return c.Clock(scenario.Monotonic).Reach(from, node.Later(WallCount(c, from), d))
+	return c.Clock(scenario.Monotonic).Reach(from, arith.Later(WallCount(c, from), d))
 }
 
 // WallNow returns what the real clock of c shows at the true time now. Start is the Date of the scenario.

@@ -3,11 +3,11 @@ package bubble
 import (
 	"cmp"
 	"container/heap"
-	"driftlock/sim/node"
 	"slices"
 	"time"
 
 	"driftlock/internal/overlay/hooks"
+	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/run/notes"
 	"driftlock/sim/internal/service/scheduler"
 )
@@ -62,7 +62,7 @@ func (t *timer) reset(d, period time.Duration) (pending bool) {
 	t.d.mu.Lock()
 	pending = t.stop()
 	t.period = period
-	t.set(now, node.Later(from, d))
+	t.set(now, arith.Later(from, d))
 	nth := t.nth
 	t.d.mu.Unlock()
 	t.noteIfLong(d, nth)
@@ -168,7 +168,7 @@ func (t *timer) fire(nth int64) {
 	if t.period > 0 { // after a pause it drops the ticks that it missed, and keeps its phase
 		now := t.d.driver.Now()
 		late := time.Duration(max(0, t.readingAt(now)-t.reading)) + t.skipped
-		t.set(now, node.Later(t.reading+int64(late), t.period-late%t.period))
+		t.set(now, arith.Later(t.reading+int64(late), t.period-late%t.period))
 	}
 }
 

@@ -1,12 +1,15 @@
 package node
 
 import (
-	"driftlock/clock"
 	"time"
+
+	"driftlock/clock"
+	"driftlock/sim/internal/base/arith"
 )
 
-// A Clock is one clock of a machine. A scenario says in advance what happens to it, so it is known what
-// the clock will show at any true time. All times and readings are in nanoseconds.
+// A Clock is one clock of a machine. It drifts by running at another rate than true time, and faults can make it jump,
+// stop or change its rate. All of that is planned in advance, so a Clock can say what it shows at any true time, past or
+// future. All times and readings are in nanoseconds.
 type Clock struct{ spans []span }
 
 // A span is a time during which a clock runs at one rate, or is stopped.
@@ -17,6 +20,7 @@ type span struct {
 	stopped     bool
 }
 
+// at returns the reading at true time t. This is where a clock drifts: at the rate 101/100, it counts 10.1 s in 10 s.
 func (s *span) at(t int64) int64 {
 	if s.stopped {
 		return s.reading
@@ -76,25 +80,16 @@ func (c *Clock) Reach(from, reading int64) int64 {
 	return Never
 }
 
-// AtMost returns the longest true time that can pass until the clock has counted d, for code that began
-// to count before from, at it or after it. It returns Never if the clock stops for good.
-func (c *Clock) AtMost(from, d int64) int64 {
+// LongestWait returns the most true time that code can have to wait, from true time from on, until the clock has counted
+// d. The code may have begun to count at any time. The result is Never if the clock stops for good.
+func (c *Clock) LongestWait(from, d int64) int64 {
 	highest := c.At(from)
 	for i := 1; i < len(c.spans) && c.spans[i].from <= from; i++ {
 		highest = max(highest, c.At(c.spans[i].from-1)) // the clock may have been set back since
 	}
-	end, last := c.Reach(from, Later(highest, time.Duration(d))), &c.spans[len(c.spans)-1]
+	end, last := c.Reach(from, arith.Later(highest, time.Duration(d))), &c.spans[len(c.spans)-1]
 	if end == Never || last.stopped {
 		return Never
 	}
 	return max(end-from, last.rate.Reached(d))
-}
-
-// Later returns reading+d. It returns the largest reading if that is too much for an int64, and reading
-// if d is negative.
-func Later(reading int64, d time.Duration) int64 {
-	if d <= 0 {
-		return reading
-	}
-	return min(reading, Never-int64(d)) + int64(d)
 }

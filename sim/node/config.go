@@ -1,0 +1,26 @@
+package node
+
+import "driftlock/clock"
+
+// Persistence says which keys a server still has after a crash.
+type Persistence string
+
+const (
+	Forgets     Persistence = "none"     // none; the default
+	EverySecond Persistence = "everysec" // all but the writes of the last two seconds at most
+	Always      Persistence = "always"   // all
+	Snapshot    Persistence = "snapshot" // those of an old copy
+)
+
+// A Config describes a lock server. A [Store] uses only Expiry. A [Server] also uses the quarantine, and the simulator
+// uses all of the fields.
+type Config struct {
+	Expiry       Expiry         `json:"expiry,omitzero"`
+	Persistence  Persistence    `json:"persistence,omitzero"`
+	Quarantine   clock.Duration `json:"quarantine,omitzero"`    // how long it refuses requests after a crash
+	QuarantineOn string         `json:"quarantine_on,omitzero"` // the clock that measures it: "boot" (the default), or "wall", which may jump
+
+	// TellsStart makes it report its run ID and uptime, as a Redis does that allows INFO. The lock then waits after a
+	// restart (see redlock.WithRestartWait), and its fencing tokens keep up with wall-clock time. Generated scenarios set it.
+	TellsStart bool `json:"tells_start,omitzero"`
+}

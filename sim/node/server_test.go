@@ -1,0 +1,25 @@
+package node
+
+import (
+	"strings"
+	"testing"
+
+	"driftlock/clock"
+)
+
+func TestNewServerRefusesAFaultThatItWouldIgnore(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []FaultKind{"", "puase", "evict"} {
+		func() {
+			defer func() {
+				if message, _ := recover().(string); !strings.Contains(message, "use a constant of FaultKind") {
+					t.Errorf("kind %q: got the panic %q", kind, message)
+				}
+			}()
+			NewServer(Config{}, clock.Rate{}, Fault{Kind: kind})
+		}()
+	}
+	for _, kind := range []FaultKind{Pause, Suspend, Blackout, Crash, ClockStep, ClockRate, ClockFreeze, Loading, ReadOnly, OOM} {
+		NewServer(Config{}, clock.Rate{}, Fault{Kind: kind})
+	}
+}
