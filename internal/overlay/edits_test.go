@@ -42,17 +42,19 @@ const (
 
 // otherEndings lists the tests that can't report the lack of some edit, with the reason. Any other test must fail.
 var otherEndings = map[string]ending{
-	"TestSpinOnMemory":    hangs,   // the loop never yields
-	"TestGlobalSignals":   hangs,   // time does not pass during the wait
-	"TestMutexes":         hangs,   // a goroutine blocks on the real mutex
-	"TestDiscard":         hangs,   // the discarded goroutines go on
-	"TestHTTPTestServer":  hangs,   // Close waits for a server whose run has ended
-	"TestPanic":           crashes, // the panic ends the test binary
-	"TestSignalToItself":  crashes, // the real process gets the signal
-	"TestSignals":         crashes, // this and the following use a channel or WaitGroup across bubbles
-	"TestNoFinalizers":    crashes,
-	"TestLeftoverChannel": crashes,
-	"TestOwnWaitGroup":    crashes,
+	"TestSpinOnMemory":      hangs,   // the loop never yields
+	"TestGlobalSignals":     hangs,   // time does not pass during the wait
+	"TestMutexes":           hangs,   // a goroutine blocks on the real mutex
+	"TestDiscard":           hangs,   // the discarded goroutines go on
+	"TestHTTPTestServer":    hangs,   // Close waits for a server whose run has ended
+	"TestSynctestWait":      hangs,   // the scheduler waits for the caller, and the caller for the scheduler
+	"TestPanic":             crashes, // the panic ends the test binary
+	"TestSignalToItself":    crashes, // the real process gets the signal
+	"TestSignals":           crashes, // this and the following use a channel or WaitGroup across bubbles
+	"TestNoFinalizers":      crashes,
+	"TestLeftoverChannel":   crashes,
+	"TestOwnWaitGroup":      crashes,
+	"TestServerFromOutside": crashes,
 }
 
 func endingOf(ctx context.Context, output string, err error) ending {

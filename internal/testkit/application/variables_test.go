@@ -8,7 +8,9 @@ import (
 	"net/http"
 	"testing"
 	"time"
+	"uuid"
 
+	"driftlock/clock"
 	"driftlock/sim"
 	"driftlock/sim/simtest"
 
@@ -42,6 +44,24 @@ func TestInitializers(t *testing.T) {
 	if shop.Sold != 100 || shop.Table[0] != 1 || starts != 3 {
 		t.Errorf("the test sees %d sold, the table %v and %d starts", shop.Sold, shop.Table, starts)
 	}
+}
+
+// With shared variables, uuid.NewV7 would hide that c2's clock is behind: it never goes back within one second.
+func TestOwnUUIDs(t *testing.T) {
+	sc := calm()
+	sc.Clients[0].Clock.Offset, sc.Clients[1].Clock.Offset = clock.Duration(50*time.Millisecond), 0
+	var j journal
+	var first uuid.UUID
+	run(t, sc, func(p *sim.Process) {
+		time.Sleep(300 * time.Millisecond)
+		if p.Client() == "c1" {
+			first = uuid.NewV7()
+			return
+		}
+		time.Sleep(5 * time.Millisecond)
+		j.add(p, uuid.NewV7().Compare(first))
+	})
+	j.want(t, "c2 -1")
 }
 
 func update(p *sim.Process) func(context.Context) {

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"context"
 	"io"
 	"log"
 	"net"
@@ -131,5 +132,28 @@ func TestHTTPTestServer(t *testing.T) {
 		s := &httptest.Server{Listener: &stuckListener{t: t}, Config: new(http.Server)}
 		s.Start()
 		t.Cleanup(s.Close)
+	})
+}
+
+func TestServerFromOutside(t *testing.T) {
+	const want = "httptest.NewTestServer that was made outside the run, which is not simulated; " +
+		"replace that part in the test, or pass its handler to simtest.HTTPHost"
+	unstarted := httptest.NewTestServer(t, http.NotFoundHandler())
+	wantError(t, ErrLimit, want, func() { unstarted.Client() })
+
+	transport := httptest.NewTestServer(t, http.NotFoundHandler()).Client().Transport.(*http.Transport)
+	wantError(t, ErrLimit, want, func() { transport.DialContext(context.Background(), "tcp", "") })
+	wantError(t, ErrLimit, want, func() { transport.DialTLSContext(context.Background(), "tcp", "") })
+
+	simulate(t, 1, func() {
+		inside := httptest.NewTestServer(t, http.NotFoundHandler())
+		defer inside.Close()
+		response, err := inside.Client().Get(inside.URL)
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		response.Body.Close()
+		equal(t, "status", response.StatusCode, http.StatusNotFound)
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"driftlock/internal/testkit/machines"
@@ -139,4 +140,10 @@ func TestIdentity(t *testing.T) {
 func TestCgo(t *testing.T) {
 	needCgo(t)
 	wantError(t, ErrLimit, "uses cgo", func() { user.LookupGroupId("0") })
+}
+
+func TestSynctestWait(t *testing.T) {
+	const want = "uses synctest.Sleep or synctest.Wait, which is not simulated; replace that part in the test, or call time.Sleep"
+	wantError(t, ErrLimit, want, synctest.Wait)
+	wantError(t, ErrLimit, want, func() { synctest.Sleep(time.Second) })
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"strings"
 
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/internal/run/simerr"
@@ -128,8 +129,13 @@ func (sys *system) Local(global any, create func() any) any {
 // Unsupported ends the calling goroutine before it does something that is not simulated.
 func (sys *system) Unsupported(what string) {
 	cure := "open TCP connections in the workload, with net.Dial or a net.Dialer"
-	if what == "cgo" {
+	switch {
+	case what == "cgo":
 		cure = "set CGO_ENABLED=0"
+	case strings.Contains(what, "httptest"):
+		cure = "pass its handler to simtest.HTTPHost"
+	case strings.Contains(what, "synctest"):
+		cure = "call time.Sleep"
 	}
 	sys.stop(ErrLimit, fmt.Sprintf("%s uses %s, which is not simulated; replace that part in the test, or %s",
 		sys.machine.Name, what, cure))
