@@ -2,13 +2,14 @@ package redlock
 
 import (
 	"context"
-	"driftlock/internal/lock/broadcast"
-	"driftlock/redlock/internal/lease"
-	"driftlock/redlock/internal/redisnode"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
+
+	"driftlock/internal/lock/broadcast"
+	"driftlock/redlock/internal/lease"
+	"driftlock/redlock/internal/redisnode"
 )
 
 // What an attempt that has failed tells its caller, and the other processes.

@@ -2,12 +2,13 @@ package redlock
 
 import (
 	"context"
-	"driftlock/clock"
-	"driftlock/internal/lock/batch"
-	"driftlock/internal/lock/broadcast"
-	"driftlock/redlock/internal/gate"
 	"errors"
 	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/lock/broadcast"
+	"driftlock/internal/lock/transport"
+	"driftlock/redlock/internal/gate"
 )
 
 // How an attempt to acquire waits for capacity. Package gate decides when it may start.
@@ -15,7 +16,7 @@ import (
 // gateOf returns the gate for a key. Each shard of a cluster has its own, or one that hangs would take
 // all slots.
 func (l *core) gateOf(key string) *gate.Gate {
-	if t, ok := l.transport.(*batch.Transport); ok {
+	if t, ok := l.transport.(*transport.Transport); ok {
 		if shards := t.ShardsOf(key); shards != "" {
 			g, ok := l.shardGates.Load(shards)
 			if !ok {

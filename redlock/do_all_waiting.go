@@ -3,15 +3,16 @@ package redlock
 import (
 	"cmp"
 	"context"
-	"driftlock/internal/lock/batch"
-	"driftlock/internal/lock/batchsize"
-	"driftlock/redlock/internal/gate"
 	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"driftlock/internal/lock/batchsize"
+	"driftlock/internal/lock/lazymap"
+	"driftlock/redlock/internal/gate"
 )
 
 // How a DoAll that is still acquiring shares a lock with other callers. Its calls are nested, so they pass a full gate. A
@@ -215,7 +216,7 @@ func (s *waitingSet) endTrial() {
 // sizeAt returns how many keys of the set have the gate g. In a cluster, each shard has one. The caller holds mu.
 func (s *waitingSet) sizeAt(l *core, g *gate.Gate) int {
 	if s.sizes[g] == 0 {
-		batch.Put(&s.sizes, g, s.countAt(l, g, func(int) bool { return true }))
+		lazymap.Put(&s.sizes, g, s.countAt(l, g, func(int) bool { return true }))
 	}
 	return s.sizes[g]
 }

@@ -1,7 +1,6 @@
 package redlock
 
 import (
-	"driftlock/internal/lock/batch"
 	"testing"
 
 	"github.com/jonboulle/clockwork"
@@ -24,7 +23,7 @@ func (n *countsListeners) Listen(string, func()) (stop func()) {
 
 func TestStarterStillListens(t *testing.T) {
 	n := new(countsListeners)
-	batch.NewTransport([]Node{n}, pooledClock{clockwork.NewRealClock()}).Listen("k", func() {})()
+	NewTransport([]Node{n}, pooledClock{clockwork.NewRealClock()}).(Listener).Listen("k", func() {})()
 	if n.listeners != 1 {
 		t.Errorf("%d listeners", n.listeners)
 	}

@@ -14,11 +14,11 @@ import (
 
 // TestProbeEndsWithClose: the bubble also fails if a goroutine outlives the lock and its client.
 func TestProbeEndsWithClose(t *testing.T) {
-	t.Run("in its handshake", func(t *testing.T) { closeDuringProbe(t, &frozenServer2{}) })
-	t.Run("in its dial, before it tries the pool", func(t *testing.T) { closeDuringProbe(t, &frozenServer2{backlog: 1}) })
+	t.Run("in its handshake", func(t *testing.T) { closeDuringProbe(t, &frozenServer{}) })
+	t.Run("in its dial, before it tries the pool", func(t *testing.T) { closeDuringProbe(t, &frozenServer{backlog: 1}) })
 }
 
-func closeDuringProbe(t *testing.T, s *frozenServer2) {
+func closeDuringProbe(t *testing.T, s *frozenServer) {
 	synctest.Test(t, func(t *testing.T) {
 		c := s.client()
 		defer c.Close()
@@ -34,14 +34,14 @@ func closeDuringProbe(t *testing.T, s *frozenServer2) {
 	})
 }
 
-// A frozenServer2 accepts connections and answers nothing.
-type frozenServer2 struct {
+// A frozenServer accepts connections and answers nothing.
+type frozenServer struct {
 	open, dials atomic.Int32
 	backlog     int32 // after so many dials, further ones hang; 0: none does
 }
 
 // client returns one without timeouts.
-func (s *frozenServer2) client() *redis.Client {
+func (s *frozenServer) client() *redis.Client {
 	return redis.NewClient(&redis.Options{
 		Addr: "127.0.0.1:1", ReadTimeout: -1, WriteTimeout: -1,
 		Dialer: func(ctx context.Context, _, _ string) (net.Conn, error) {

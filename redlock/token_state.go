@@ -2,11 +2,12 @@ package redlock
 
 import (
 	"context"
-	"driftlock/internal/lock/batch"
-	"driftlock/redlock/internal/lease"
 	"errors"
 	"sync"
 	"time"
+
+	"driftlock/internal/lock/store"
+	"driftlock/redlock/internal/lease"
 )
 
 // What the copies of a Token share: a lease.Lease, with the mutex and the clock that it needs. It may be
@@ -35,12 +36,12 @@ func (l *core) bind(ctx context.Context, key string, token Token) (*tokenState, 
 	}
 	s := token.state
 	if s == nil {
-		return nil, batch.BadArgument("the zero Token: nothing was acquired")
+		return nil, store.BadArgument("the zero Token: nothing was acquired")
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.key != "" && s.key != key {
-		return nil, batch.BadArgument("key %.64q: the token is of key %.64q", key, s.key)
+		return nil, store.BadArgument("key %.64q: the token is of key %.64q", key, s.key)
 	}
 	if s.lock == nil {
 		s.lock = l

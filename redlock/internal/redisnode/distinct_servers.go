@@ -4,33 +4,33 @@ package redisnode
 
 import (
 	"context"
-	"driftlock/internal/lock/batch"
-	"driftlock/internal/lock/store"
 	"errors"
 	"reflect"
 	"regexp"
 	"runtime"
 	"strings"
 
+	"driftlock/internal/lock/store"
+
 	"github.com/redis/go-redis/v9"
 )
 
 // Each server must count once. A lock compares clients and addresses when it is made, and on request the servers' IDs.
 
-// checkNodes refuses a server that is there twice: its answer would count twice, and a quorum
+// CheckNodes refuses a server that is there twice: its answer would count twice, and a quorum
 // of answers could come from less than half of the servers.
 func CheckNodes[N store.Node](nodes []N) (err error) {
 	for i, n := range nodes {
 		if IsNil(n) {
-			err = errors.Join(err, batch.BadArgument("node %d is nil", i))
+			err = errors.Join(err, store.BadArgument("node %d is nil", i))
 			continue
 		}
-		if r, ok := any(n).(*RedisNode); ok {
-			err = errors.Join(err, CheckClient(i, r.client))
+		if r, ok := any(n).(*Node); ok {
+			err = errors.Join(err, checkClient(i, r.client))
 		}
 		for j, m := range nodes[:i] {
 			if !IsNil(m) && same(n, m) {
-				err = errors.Join(err, batch.BadArgument("nodes %d and %d are the same server: %s", j, i, n.Name()))
+				err = errors.Join(err, store.BadArgument("nodes %d and %d are the same server: %s", j, i, n.Name()))
 			}
 		}
 	}
@@ -39,15 +39,15 @@ func CheckNodes[N store.Node](nodes []N) (err error) {
 
 // checkClient refuses a client that turns to another server by itself. Each process decides that alone, so two of
 // them could each get the lock from a different server.
-func CheckClient(node int, client any) error {
+func checkClient(node int, client any) error {
 	const text = "node %d is a redis.%s, which moves keys to another server when it can't reach the first: " +
 		"give the lock a client for each server"
 	switch t := clientType(client); {
 	case t == nil:
 	case t.Implements(reflect.TypeFor[ringClient]()):
-		return batch.BadArgument(text, node, "Ring")
+		return store.BadArgument(text, node, "Ring")
 	case t.Implements(reflect.TypeFor[multiDBClient]()):
-		return batch.BadArgument(text, node, "MultiDBClient")
+		return store.BadArgument(text, node, "MultiDBClient")
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func same(n, m store.Node) bool {
 // client of Sentinel does, and one with a dialer of its own: several of them have the same
 // address and different servers.
 func addressOf(n store.Node) string {
-	if r, ok := any(n).(*RedisNode); ok {
+	if r, ok := n.(*Node); ok {
 		switch c := r.client.(type) {
 		case *redis.Client:
 			dialer := runtime.FuncForPC(reflect.ValueOf(c.Options().Dialer).Pointer()).Name()
@@ -108,7 +108,7 @@ func addressOf(n store.Node) string {
 // result of the method Store if the node has one.
 func identity(n store.Node) any {
 	switch n := n.(type) {
-	case *RedisNode:
+	case *Node:
 		return n.client
 	case interface{ Store() any }:
 		return n.Store()
@@ -119,8 +119,8 @@ func identity(n store.Node) any {
 // replicaRole matches the INFO of a replica. An active replica is a writable one of KeyDB.
 var replicaRole = regexp.MustCompile(`(?m)^role:(slave|replica|active-replica)\b`)
 
-// RunID implements identifier. A cluster has no ID.
-func (n *RedisNode) RunID(ctx context.Context) (string, error) {
+// RunID returns the ID of the server, for redlock.WithRunIDCheck. A cluster has no ID.
+func (n *Node) RunID(ctx context.Context) (string, error) {
 	if n.cluster != nil {
 		return "", nil
 	}
@@ -139,7 +139,7 @@ func (n *RedisNode) RunID(ctx context.Context) (string, error) {
 	return "", errors.New("INFO has no run_id")
 }
 
-// isNil reports whether v is nil or holds a nil pointer.
+// IsNil reports whether v is nil or holds a nil pointer.
 func IsNil(v any) bool {
 	r := reflect.ValueOf(v)
 	return v == nil || r.Kind() == reflect.Pointer && r.IsNil()

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"driftlock/internal/lock/batch"
+	"driftlock/internal/lock/transport"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
@@ -65,7 +65,7 @@ func due(c *Checker, a *attempt, b *Block, timeout, longest int64) int64 {
 		if wrong < 0 {
 			break
 		}
-		wait := line.LongestWait(wrong, int64(c.sc.Lock.GiveUp)+int64(batch.LongestPause))
+		wait := line.LongestWait(wrong, int64(c.sc.Lock.GiveUp)+int64(transport.LongestPause))
 		again := wrong + wait + 3*longest // the client has sent the release again
 		if exited || max(wrong, wait) > unlimited || again >= expired {
 			return scenario.Never

@@ -91,7 +91,7 @@ func TestRedisConnection(t *testing.T) {
 	}
 }
 
-// replyLog is a batch.Receiver.
+// replyLog is a transport.Receiver.
 type replyLog []redlock.Status
 
 func (l *replyLog) Receive(r redlock.Reply) { *l = append(*l, r.Status) }

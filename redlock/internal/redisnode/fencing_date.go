@@ -1,0 +1,30 @@
+package redisnode
+
+import (
+	"time"
+
+	"driftlock/internal/lock/simhook"
+	"driftlock/internal/lock/store"
+)
+
+// demandDate is how a Redis node treats a token that was not taken from the date, because a wrapper has hidden the node
+// from its lock. It tells the lock, and calls the token too low. The call then releases the key, and asks again at once.
+func demandDate(req *store.Request, reply *store.Reply) {
+	if req.HidesRedis == nil || DateForTokens().IsZero() {
+		return
+	}
+	req.HidesRedis.Store(true)
+	if reply.Status == store.Done {
+		reply.Status = store.Gone
+	}
+}
+
+// DateForTokens is time.Now, except on a simulated machine whose scenario has tokens that count from 1.
+//
+// Deterministic: code that builds a lock over Redis clients runs in a bubble, where package time is simulated.
+func DateForTokens() time.Time {
+	if servers := simhook.CurrentServers(); servers != nil && !servers.TellStart() {
+		return time.Time{}
+	}
+	return time.Now()
+}

@@ -1,0 +1,169 @@
+package redlock
+
+// When a watch renews its lock: the renewal interval, and the backoff after a failure.
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"driftlock/internal/lock/defaults"
+	"driftlock/redlock/internal/gate"
+	"driftlock/redlock/internal/lease"
+
+	"github.com/jonboulle/clockwork"
+)
+
+// renewalInterval returns the time until the next renewal of a token with that deadline.
+func (w *watch) renewalInterval(now, until time.Time) time.Duration {
+	usual := w.ttl / 3
+	if w.lock.rivalsWait() {
+		usual = min(usual, defaults.LongestRenewInterval)
+	}
+	return min(cmp.Or(w.lock.renewInterval, usual), until.Sub(now)/2)
+}
+
+// dueAt returns when a lock with that deadline needs a renewal: after a third of its validity.
+func dueAt(deadline time.Time, validity time.Duration) time.Time {
+	return deadline.Add(validity/3 - validity)
+}
+
+// lateAt returns when such a lock has only the last third left.
+func lateAt(deadline time.Time, validity time.Duration) time.Time { return deadline.Add(-validity / 3) }
+
+// shortestRenewalBackoff keeps the attempts just before a deadline from spinning.
+const shortestRenewalBackoff = 5 * time.Millisecond
+
+// renewalBackoff shortens the backoff of an extend, so that it leaves time for the next attempt.
+func renewalBackoff(backoff, left time.Duration) time.Duration {
+	return min(backoff, max(left/2, shortestRenewalBackoff), left)
+}
+
+// plan sets the timer for what comes next. It reports whether a renewal must start now, or
+// returns why the watch must end. Renewed is the result of a renewal that has just ended; nil
+// if the timer fired.
+func (w *watch) plan(renewed *error) (renew bool, why error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if renewed != nil {
+		w.busy = false
+	}
+	if w.over = w.over || w.unneeded(); w.over {
+		w.retire()
+		return false, nil
+	}
+	now := w.lock.clock.Now()
+	until, end, why := w.deadlines(now)
+	switch {
+	case renewed != nil && !errors.Is(*renewed, ErrNoQuorum) &&
+		(isLoss(*renewed) || errors.Is(*renewed, ErrBadArgument) || errors.Is(*renewed, ErrClosed)):
+		return false, *renewed // no later renewal can succeed
+	case why != nil:
+		return false, why
+	case renewed == nil:
+		renew = !w.busy && !now.Before(w.due)
+		w.busy = w.busy || renew
+	case *renewed == nil:
+		w.failed, w.last, w.extension = 0, nil, nil
+		w.due = now.Add(w.renewalInterval(now, until))
+	default:
+		w.failed++
+		w.last = *renewed
+		backoff, _ := w.lock.drawBackoff(defaultRetry, w.failed, w.last) // the user's policy is for waiters
+		w.due = now.Add(renewalBackoff(backoff, until.Sub(now)))
+	}
+	w.timer.Reset(w.nextTick(end).Sub(now))
+	return renew, nil
+}
+
+// nextTick returns when the timer must fire if the watch ends at end.
+func (w *watch) nextTick(end time.Time) time.Time {
+	if !w.busy && w.due.Before(end) {
+		return w.due
+	}
+	return end
+}
+
+// tick is called by the timer.
+func (w *watch) tick() {
+	renew, why := w.plan(nil)
+	if why != nil {
+		w.giveUp(why, w.run)
+	} else if renew {
+		w.requestRenewal()
+	}
+}
+
+// requestRenewal takes a renewal to the gate. If that has no room for an early one, it asks again after about
+// an interval. The jitter spreads the watches that were refused together.
+func (w *watch) requestRenewal() {
+	l := w.lock
+	deadline := w.token.deadline()
+	due := dueAt(deadline, lease.TermsFor(w.ttl, l.factor, l.buffer).Validity)
+	if l.gateOf(w.key).Renew(w, deadline, l.renewInterval > 0 && l.clock.Now().Before(due)) {
+		return
+	}
+	now := l.clock.Now()
+	again, _ := l.drawBackoff(Between(l.renewInterval/2+1, l.renewInterval+l.renewInterval/2), 1, nil)
+	w.mu.Lock()
+	w.busy, w.due = false, now.Add(min(again, due.Sub(now)))
+	w.mu.Unlock()
+	w.tick()
+}
+
+// hurry starts the next renewal now, because late answers have made a quorum for e.
+func (w *watch) hurry(e *extension) {
+	w.mu.Lock()
+	if w.extension == e && !w.busy && !e.hurried { // only once: a wrapper of the lock may fail every call
+		w.due, e.hurried = w.lock.clock.Now(), true
+	}
+	w.mu.Unlock()
+	w.tick()
+}
+
+// TTL implements gate.Watch.
+func (w *watch) TTL() time.Duration { return w.ttl }
+
+// Clock implements gate.Watch.
+func (w *watch) Clock() clockwork.Clock { return w.lock.clock }
+
+// Run implements gate.Watch.
+func (w *watch) Run(renewals func()) { w.run(renewals) }
+
+// Renew extends the lock once, when the gate has a slot for that.
+func (w *watch) Renew() gate.Result {
+	w.mu.Lock()
+	if w.extension == nil || w.extension.outdated() {
+		w.extension = &extension{state: w.token.state, run: w.run}
+	}
+	over, e := w.over, w.extension
+	w.mu.Unlock()
+	if over { // it has ended at the gate
+		return gate.InTime
+	}
+	ctx := context.WithValue(context.WithoutCancel(w.ctx), extensionKey{}, e)
+	err := w.locker.TryExtend(ctx, w.key, w.token, w.ttl)
+	if err != nil && w.renewThroughGranter(ctx, err) {
+		err = nil
+	}
+	switch _, why := w.plan(&err); {
+	case why != nil:
+		w.giveUp(why, w.run)
+	case err != nil:
+		e.onWon(func() { w.lock.clock.AfterFunc(0, func() { w.hurry(e) }) })
+	case w.wantsBackfill():
+		w.lock.clock.AfterFunc(0, w.backfill) // it may wait for a node that hangs, so not in a renewal's slot
+	}
+	return resultOf(err)
+}
+
+func resultOf(renewal error) gate.Result {
+	switch {
+	case errors.Is(renewal, ErrNoQuorum):
+		return gate.Outage
+	case errors.Is(renewal, ErrLockExpired), errors.Is(renewal, ErrOverloaded):
+		return gate.TooLate
+	}
+	return gate.InTime
+}

@@ -1,0 +1,269 @@
+package redlock
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"driftlock/internal/lock/broadcast"
+	"driftlock/internal/lock/defaults"
+	"driftlock/internal/lock/lazymap"
+	"driftlock/internal/lock/store"
+	"driftlock/redlock/internal/redisnode"
+	"driftlock/redlock/internal/restart"
+)
+
+// How a lock keeps a server that has restarted out of its quorums. Package restart has the rule and its reasons, and
+// package redisnode asks a Redis server about its start.
+
+// WithRestartWait sets for how long after its start a Redis server can't grant a lock. A server that has restarted may
+// have forgotten a key that is still held, so pass the longest TTL that any process uses:
+//
+//	redlock.WithRestartWait(5 * time.Minute)
+//
+// By default, a lock waits for each server that has just started, because a server that has restarted empty looks like a
+// new one. But so that development needs no wait, it waits for a server on this machine (localhost, a loopback address or a
+// Unix socket) only if:
+//
+//   - its client has used the server before the restart,
+//   - the server has loaded keys from a snapshot, or
+//   - the server has started over a minute after another of the lock's servers, or after the client's first lock was built.
+//
+// The lock then waits for the TTL of the call, but for a minute at most. It doesn't wait for a server that it knows to be a
+// promoted replica, or to have "appendfsync always". A lease of over a minute outlives the wait, so its holder must
+// notice the loss in time. [Do] and [Watch] do that if they can reach the servers, because they renew at least every 20 s.
+//
+// With this option every server waits for d, also on this machine. So the option protects long leases that nobody
+// renews, and different TTLs for one key. Where the default wait is longer than d, it still applies.
+//
+// While too few other servers are left, TryAcquire returns [ErrNoQuorum]. Acquire and [Do] wait, and that time does not
+// count against [WithOutageBudget]. They log that with package slog, once for each start of a server.
+//
+// The lock learns of a server's start from INFO, in a cluster for each shard. So it never waits for other stores. Nor does
+// it if its user may not call INFO, the server reports no run ID, or a wrapper hides a cluster, and it then logs a warning.
+//
+// With 0 the lock sends no INFO and never waits. It then logs none of these warnings, nor the one about a server that may
+// evict keys. Pass 0 to [NewDistributedLock] itself, which does not inherit it from [NewLock]. It suits development, and
+// servers with "appendfsync always". D must not be negative.
+func WithRestartWait(d time.Duration) Option {
+	return func(c *config) {
+		c.restartWait = restart.Policy{Wait: d, IsSet: true}
+		c.require(d >= 0, "restart wait %v: must not be negative", d)
+	}
+}
+
+var errRestarted = errors.New("the server has just started, and may have lost a holder's key")
+
+// A restartWait is errRestarted, with the time after which the server counts again.
+type restartWait struct {
+	left   time.Duration
+	server *restart.Server // guarded by lives.mu
+	life   restart.Life
+}
+
+func (restartWait) Unwrap() error { return errRestarted }
+func (w restartWait) Error() string {
+	const advice = "in development, pass WithRestartWait(0)"
+	return fmt.Sprintf("%v: it counts toward the quorum again in %v (%s)", errRestarted, w.left.Round(time.Millisecond), advice)
+}
+
+// lives is what a lock remembers of its servers' starts. A nil *lives remembers nothing.
+type lives struct {
+	mu      sync.Mutex // no other mutex is taken under it
+	servers []restart.Server
+	shards  map[shardOfNode]*restart.Server
+	oldest  time.Duration // the highest uptime that one of several servers has told
+
+	wasTold atomic.Bool // some server has told its life
+}
+
+type shardOfNode struct {
+	node  int
+	shard string
+}
+
+// server returns what is remembered of one of a node's servers. The caller holds mu.
+func (all *lives) server(node int, shard string) *restart.Server {
+	if shard == "" {
+		return &all.servers[node]
+	}
+	key := shardOfNode{node, shard}
+	if all.shards[key] == nil {
+		lazymap.Put(&all.shards, key, new(restart.Server))
+	}
+	return all.shards[key]
+}
+
+func newLives(p restart.Policy, nodes int) *lives {
+	if p.IsOff() {
+		return nil
+	}
+	return &lives{servers: make([]restart.Server, nodes)}
+}
+
+// note records the life in which a node has answered. A lane calls it for every reply, because those of the slowest
+// server may all come after their attempts have ended.
+func (all *lives) NoteLife(node int, life *store.Life) {
+	if all == nil || life == nil || node < 0 || node >= len(all.servers) {
+		return
+	}
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	all.record(node, restart.Life(*life))
+}
+
+// record is note for a caller that holds mu.
+func (all *lives) record(node int, life restart.Life) *restart.Server {
+	server := all.server(node, life.Shard)
+	server.Note(life.ID)
+	all.wasTold.Store(true)
+	if len(all.servers) > 1 {
+		all.oldest = max(all.oldest, life.Uptime)
+	}
+	return server
+}
+
+// rivalsWait reports whether locks like l wait after a restart of its servers. Those over other stores don't.
+func (l *core) rivalsWait() bool { return l.lives != nil && (l.overRedis || l.lives.wasTold.Load()) }
+
+// ttlToWaitOut returns the TTL that decides how long an acquire waits after a restart.
+//
+// Nobody renews the mark of a tick. So if the mark outlives the wait, waiting would prevent no second run, and only skip jobs.
+func ttlToWaitOut(ctx context.Context, req *Request) time.Duration {
+	if req.Op == OpAcquire && req.TTL > defaults.LongestRestartWait && ctx.Value(markKey{}) != nil {
+		return 0
+	}
+	return req.TTL
+}
+
+// needsPeers reports whether an answer to an acquire can be judged only after the others. That is so if its server is
+// younger than the TTL, and another has never told its age, which might show that this one has restarted.
+func (all *lives) needsPeers(life *store.Life, ttl time.Duration) bool {
+	if all == nil || life == nil || len(all.servers) == 1 || !restart.WouldWait(restart.Life(*life), ttl) {
+		return false
+	}
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return slices.ContainsFunc(all.servers, func(s restart.Server) bool { return s.First() == "" })
+}
+
+// doubtAfterRestart turns the answer to an acquire into a failure, if its server may have forgotten a holder. That
+// includes a refusal: its cause is often another attempt that can't win either, and a free key must not be called held.
+func (l *core) doubtAfterRestart(r *Reply, ttl time.Duration) {
+	if l.lives == nil || r.Life == nil || r.Node < 0 || r.Node >= l.n {
+		return
+	}
+	if w := l.restartWaitFor(r.Node, restart.Life(*r.Life), ttl); w.left > 0 {
+		r.Status = Failed
+		r.Err = w
+	}
+}
+
+func (l *core) restartWaitFor(node int, life restart.Life, ttl time.Duration) restartWait {
+	l.lives.mu.Lock()
+	server := l.lives.record(node, life)
+	if l.lives.oldest-max(life.Uptime, 0) > defaults.LongestRestartWait {
+		server.IsFarYounger = true
+	}
+	life.IsRestart = life.IsRestart || server.IsFarYounger
+	wait := server.Wait(l.restartWait, life, ttl)
+	l.lives.mu.Unlock()
+	if wait == 0 {
+		return restartWait{}
+	}
+
+	now := l.clock.Now() // a simulated clock may block
+	l.lives.mu.Lock()
+	defer l.lives.mu.Unlock()
+	left := wait - server.Age(life, now)
+	if left > 0 {
+		server.Confirm(now)
+	}
+	return restartWait{left, server, life}
+}
+
+// waitsForRestart reports whether an acquire lacks the answers of a quorum only because servers have just started.
+func (e *failure) waitsForRestart() bool {
+	if e.class != ErrNoQuorum {
+		return false
+	}
+	restarted := 0
+	for _, node := range e.tally.failures {
+		if errors.Is(node.Err, errRestarted) {
+			restarted++
+		}
+	}
+	return restarted > 0 && !e.tally.RulesOut(len(e.tally.failures)-restarted)
+}
+
+// restartWaits returns the waits of the servers that have made an acquire fail. It returns none if a server has failed
+// for another reason, because that one may be back sooner.
+func (e *failure) restartWaits() (waits []restartWait) {
+	if !e.waitsForRestart() {
+		return nil
+	}
+	for _, node := range e.tally.failures {
+		w, isWait := errors.AsType[restartWait](node.Err)
+		if !isWait {
+			return nil
+		}
+		waits = append(waits, w)
+	}
+	return waits
+}
+
+// sleepOutRestart sleeps for as long as further attempts would fail as f did, and only occupy the key.
+func (l *core) sleepOutRestart(ctx context.Context, f *failure) {
+	waits := f.restartWaits()
+	if waits == nil {
+		return
+	}
+	first := slices.MinFunc(waits, func(a, b restartWait) int { return cmp.Compare(a.left, b.left) })
+	now := l.clock.Now()
+	for end := now.Add(first.left); now.Before(end); now = l.clock.Now() {
+		if broadcast.Ended(ctx) || l.closed.Load() || l.lives.shouldAsk(waits, now) {
+			return
+		}
+		l.sleep(ctx, min(end.Sub(now), restart.Nap))
+	}
+}
+
+func (all *lives) shouldAsk(waits []restartWait, now time.Time) (should bool) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	for _, w := range waits {
+		if w.server.ShouldAsk(now) { // no early return: one attempt scouts for all of these servers
+			should = true
+		}
+	}
+	return should
+}
+
+// warnOfRestartWait logs the Redis servers for which a call has to wait, so that it does not seem to hang. In a cluster it
+// names the shard. The run ID tells apart the starts of one server, and also the clients of Sentinel, which all have the
+// same name.
+func (e *failure) warnOfRestartWait() {
+	l := e.tally.lock
+	if !e.waitsForRestart() || !l.overRedis {
+		return
+	}
+	for _, node := range e.tally.failures {
+		if w, isWait := errors.AsType[restartWait](node.Err); isWait {
+			name := cmp.Or(w.life.Shard, l.nodeName(node.Node))
+			redisnode.WarnOnce("lock waits after a start of Redis", fmt.Sprintf("%s (run ID %.8s)", name, w.life.ID), node.Err)
+		}
+	}
+}
+
+// lifeObserver returns nil if the lock does not wait after restarts.
+func (l *core) lifeObserver() store.LifeObserver {
+	if l.lives == nil {
+		return nil
+	}
+	return l.lives
+}
