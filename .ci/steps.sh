@@ -7,6 +7,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 export RAPID_SEED=${RAPID_SEED:-1} # property tests draw the same cases in each run; .ci/long has drawn another seed
 export DRIFTLOCK_THOROUGH=1
+unset CI # it adds a line to each report of a failure, which the recordings lack
 
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/driftlock
 timeout=45m # of a package's tests

@@ -18,6 +18,9 @@ import (
 	"testing"
 )
 
+// The variable CI adds a line to each report of a failure, which the recordings lack.
+func init() { os.Unsetenv("CI") }
+
 // ShrinkTime belongs into the environment of each process that a test starts to see its report. With rapid's default of
 // 30 s, a busy machine would cut shrinking short, and the report would be another.
 const ShrinkTime = "RAPID_SHRINKTIME=1h"

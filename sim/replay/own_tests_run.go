@@ -113,9 +113,14 @@ func (t *ownTest) ask(cmd *cobra.Command, v view, task exchange.Task) (a answer,
 	if a.Answer, err = t.readAnswer(answerFile, exit); err != nil {
 		return a, err
 	}
-	a.Text = strings.ReplaceAll(a.Text, copied, cmdline.Join(t.source.RunArgs()[1:]...))
+	a.Text = strings.ReplaceAll(a.Text, copied, t.sourceInReport())
 	a.page, _ = os.ReadFile(pageFile)
 	return a, nil
+}
+
+// sourceInReport returns what the test's report calls its scenario: the arguments that the user has typed.
+func (t *ownTest) sourceInReport() string {
+	return strings.Replace(cmdline.Join(t.source.RunArgs()[1:]...), t.source.Name, t.source.ShortName(), 1)
 }
 
 // savedFile returns the scenario's file from the folder of the test, or "" if the scenario is changed or lies elsewhere.
@@ -194,7 +199,7 @@ func (t *ownTest) notRun(hasFailed bool) error {
 	if hasFailed {
 		why = "The build or the test has failed before that: see the output of go test above"
 	}
-	return fmt.Errorf("%s has not run %s, so nothing is known about the failure.\n%s", t.name, t.source.Name, why)
+	return fmt.Errorf("%s has not run %s, so nothing is known about the failure.\n%s", t.name, t.source.ShortName(), why)
 }
 
 // readAnswer returns what the test has answered. Exit is the result of go test.
@@ -217,7 +222,7 @@ func (t *ownTest) readAnswer(file string, exit error) (a exchange.Answer, err er
 		a.FailedOutside()
 		a.Text += fmt.Sprintf("%s has failed outside of the checks of the run: see its output above.\n", t.name)
 	case a.Text == "":
-		return a, fmt.Errorf("%s was skipped before it had run %s to its end", t.name, t.source.Name)
+		return a, fmt.Errorf("%s was skipped before it had run %s to its end", t.name, t.source.ShortName())
 	}
 	return a, nil
 }

@@ -24,3 +24,11 @@ func TestScenarioFiles(t *testing.T) {
 		})
 	}
 }
+
+// TestPackedScenarios reads each kept word of a line "No file". Beside it is the file that the same test has saved.
+func TestPackedScenarios(t *testing.T) {
+	for _, file := range glob(t, "testdata/files/*/*.packed") {
+		word, saved := strings.TrimSpace(read(t, file)), read(t, strings.TrimSuffix(file, ".packed")+".json")
+		wantValues(t, succeed(t, ".", replay(t), "run", word, "--print"), saved)
+	}
+}

@@ -17,10 +17,15 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// PackedPrefix begins a packed scenario.
-const PackedPrefix = "packed:"
+const packedPrefix = "packed:"
 
-var errDamaged = errors.New("the packed scenario is incomplete or damaged: copy all of it from the log, without line breaks")
+// PackedName stands for a packed scenario in a message, because the word itself is too long.
+const PackedName = "the packed scenario"
+
+// IsPacked reports whether an argument is meant as a packed scenario.
+func IsPacked(word string) bool { return strings.HasPrefix(word, packedPrefix) }
+
+var errDamaged = errors.New(PackedName + " is incomplete or damaged: copy all of it from the log, without spaces or line breaks")
 
 // Pack returns a scenario as one word.
 func Pack(sc scenario.Scenario) string {
@@ -30,12 +35,12 @@ func Pack(sc scenario.Scenario) string {
 	w, _ := zlib.NewWriterLevel(&packed, zlib.BestCompression) // the level is valid, and a buffer takes every write
 	w.Write(text)
 	w.Close()
-	return PackedPrefix + base64.RawURLEncoding.EncodeToString(packed.Bytes())
+	return packedPrefix + base64.RawURLEncoding.EncodeToString(packed.Bytes())
 }
 
 // Unpack reads what Pack has returned. It has the limits and the checks of a file.
 func Unpack(word string) (scenario.Scenario, error) {
-	packed, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(word, PackedPrefix))
+	packed, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(word, packedPrefix))
 	if err != nil {
 		return scenario.Scenario{}, errDamaged
 	}
@@ -45,10 +50,10 @@ func Unpack(word string) (scenario.Scenario, error) {
 	}
 	text, err := textfile.ReadAll(r)
 	if errors.Is(err, textfile.ErrTooLarge) {
-		return scenario.Scenario{}, fmt.Errorf("the packed scenario: %w", err)
+		return scenario.Scenario{}, fmt.Errorf("%s: %w", PackedName, err)
 	}
 	if err != nil {
 		return scenario.Scenario{}, errDamaged
 	}
-	return scenario.Parse("the packed scenario", text)
+	return scenario.Parse(PackedName, text)
 }

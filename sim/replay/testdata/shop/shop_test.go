@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"driftlock/sim"
+	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 
 	"pgregory.net/rapid"
@@ -81,3 +82,24 @@ func TestFlag(t *testing.T) { simtest.Check(t, space, obeysFlag) }
 func TestFlagRegression(t *testing.T) {
 	simtest.Replay(t, "testdata/driftlock/TestFlag.json", obeysFlag)
 }
+
+func TestLoggedProperty(t *testing.T) {
+	simtest.Property(t, func(rt *rapid.T) {
+		sc, orders := simtest.Scenarios(space).Draw(rt, "scenario"), rapid.IntRange(1, 2000).Draw(rt, "orders")
+		simtest.Run(t, rt, sc, func(p *sim.Process) {
+			if orders >= 1234 && !is("FIXED") {
+				p.Fatalf("no room for %d orders", orders)
+			}
+		})
+	})
+}
+
+func TestLoggedInput(t *testing.T) {
+	simtest.Check(t, space, func(p *sim.Process) {
+		if items := simtest.Input(p, rapid.IntRange(1, 20), "items"); items >= 12 && !is("FIXED") {
+			p.Fatalf("no room for %d items", items)
+		}
+	})
+}
+
+func TestLoggedFixedScenario(t *testing.T) { simtest.Run(t, nil, scenario.Plain(1, 3), sells) }

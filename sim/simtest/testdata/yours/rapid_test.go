@@ -165,6 +165,8 @@ func FuzzUnsafe(f *testing.F) { fuzzDrift(f, "0.01", 20) }
 // TestOldFailFile fails with faulty.fail, which an earlier release has written.
 func TestOldFailFile(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		simtest.Run(t, rt, simtest.Scenarios(sim.Faulty()).Draw(rt, "scenario"), nil)
+		sc := simtest.Scenarios(sim.Faulty()).Draw(rt, "scenario")
+		rt.Logf("seed: %d", sc.Seed)
+		simtest.Run(t, rt, sc, nil)
 	})
 }

@@ -1,0 +1,100 @@
+package replay
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"driftlock/internal/testkit"
+	"driftlock/sim/internal/text/exchange"
+	"driftlock/sim/scenario"
+)
+
+// loggedFailures has the tests of testdata/shop whose logs are replayed, and what each reports.
+var loggedFailures = map[string]string{
+	"TestStock":               "oversold",
+	"TestLoggedProperty":      "no room for 1234 orders",
+	"TestLoggedInput":         "no room for 12 items",
+	"TestLoggedFixedScenario": "oversold",
+}
+
+var (
+	noFileLine  = regexp.MustCompile(`No file: (?:\S+=\S+ )*go -C shop tool replay (run packed:\S+ --test=\w+)\n`)
+	commandRows = regexp.MustCompile(`(?m)^(Debug|Moment): .*\n`)
+)
+
+// replayFromLog checks that the line "No file" of a log gives the same report as the saved file, which it then deletes. The
+// current folder is that of the test.
+func replayFromLog(t *testing.T, test, log string) (command string) {
+	t.Helper()
+	line := noFileLine.FindStringSubmatch(log)
+	if line == nil {
+		t.Fatalf("no line \"No file\" in\n%s", log)
+	}
+	file := "testdata/driftlock/" + test + ".json"
+	ofFile := strings.ReplaceAll(expect(t, "run "+file, 1, loggedFailures[test]), file, exchange.PackedName)
+	shell(t, "rm -rf testdata")
+	ofLog := expect(t, line[1], 1)
+	if commandRows.ReplaceAllString(ofLog, "") != commandRows.ReplaceAllString(ofFile, "") {
+		t.Errorf("the log gives\n%s\nand the file\n%s", ofLog, ofFile)
+	}
+	return line[1]
+}
+
+func TestFailureReplaysFromItsLog(t *testing.T) {
+	newShop(t)
+	t.Chdir("shop")
+	replaceGoTest(t, `cd "$3"; run=${4#-}; shift 6; exec ./shop.test "-test.$run" "$@"`)
+	for test := range loggedFailures {
+		t.Run(test, func(t *testing.T) {
+			fail := "! CI=true ./shop.test -test.run=" + test + "$"
+			command := replayFromLog(t, test, shell(t, "rm -rf testdata; "+fail))
+			shell(t, fail)
+			replayFromLog(t, test, shell(t, fail)) // now it is the saved file that fails
+
+			t.Setenv("FIXED", "1")
+			expect(t, command, 0)
+		})
+	}
+	t.Run("not saved", func(t *testing.T) {
+		for _, script := range []string{
+			"! CI=true ./shop.test -test.run=LoggedProperty -rapid.nofailfile",
+			"touch testdata; ! ./shop.test -test.run=LoggedProperty", // a file can't hold a folder
+		} {
+			log := shell(t, "rm -rf testdata; "+script)
+			line := noFileLine.FindStringSubmatch(log)
+			if line == nil {
+				t.Fatalf("%s: no line \"No file\" in\n%s", script, log)
+			}
+			expect(t, line[1], 1, loggedFailures["TestLoggedProperty"])
+		}
+	})
+}
+
+func TestFailureInFullSimulationReplaysFromItsLog(t *testing.T) {
+	testkit.Long(t)
+	newShop(t)
+	t.Chdir("shop")
+	if err := os.RemoveAll("testdata"); err != nil {
+		t.Fatal(err)
+	}
+	const test = "TestLoggedProperty"
+	t.Setenv("CI", "true")
+	_, out, errs := replay("test -vet=off -run=" + test)
+	replayFromLog(t, test, out+errs)
+}
+
+func TestDamagedPackedScenario(t *testing.T) {
+	word := exchange.Pack(scenario.Plain(2, 3))
+	begin, end := word[:len(word)/2], word[len(word)/2:]
+	for _, args := range []string{begin, begin + " " + end, begin + "… --test=TestShip", "packed:"} {
+		for _, command := range []string{"run ", "diff ", "shrink "} {
+			expect(t, command+args, 2, "the packed scenario is incomplete or damaged")
+		}
+	}
+}
+
+func TestPassOfASeedIsNoAllClearForATest(t *testing.T) {
+	expect(t, "run drift:7", 0, "that test ran a different scenario")
+}
