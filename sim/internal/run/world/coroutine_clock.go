@@ -48,7 +48,7 @@ const noChannel = "sim: a process cannot wait on a channel; use clock.Sleep, clo
 
 // SleepContext implements clock.Sleeper.
 func (k coroutineClock) SleepContext(ctx context.Context, d time.Duration) error {
-	return k.noteSleep(d).wait(ctx, d)
+	return k.noteSleep(d).wait(ctx, k.World().SleepTakes(d))
 }
 
 // noteSleep notes in the history that the running coroutine sleeps, and returns that coroutine.

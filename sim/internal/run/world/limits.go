@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"driftlock/clock"
+	"driftlock/sim/internal/run/callsite"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/simerr"
 )
@@ -39,6 +40,7 @@ type limits struct {
 	atOneInstant int // how many events, and how many turns of the loop, may share an instant
 	instant      int64
 	turns        int // at that instant; timers that set each other take turns but leave no events
+	zeroSleeps   zeroSleeps
 }
 
 func (l *limits) countTurn(now int64) {
@@ -73,6 +75,11 @@ func (w *World) abort(err error) { w.aborted.CompareAndSwap(nil, &err) }
 
 func (w *World) limitError() error {
 	now := clock.Duration(w.Now)
+	if z := w.limits.zeroSleeps; w.standsStill() && z.stack != "" && w.Now <= z.until {
+		err := fmt.Errorf("%w: %w at %v, in a loop whose sleeps are zero or negative: let it sleep for longer",
+			ErrTooLong, simerr.ErrStandstill, now)
+		return callsite.WithStacks(err, z.stack)
+	}
 	if w.standsStill() {
 		return fmt.Errorf("%w: %w at %v, where more than %d events have happened%s. "+
 			"Code takes no simulated time, and neither does a round trip without latency: "+

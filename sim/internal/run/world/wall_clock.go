@@ -58,6 +58,7 @@ func (k coroutineWall) Sleep(d time.Duration)           { k.SleepContext(context
 // SleepContext implements clock.Sleeper.
 func (k coroutineWall) SleepContext(ctx context.Context, d time.Duration) error {
 	r := k.noteSleep(d)
+	d = k.World().SleepTakes(d)
 	return r.waitUntil(ctx, d, WallAfter(k.c.Client, k.World().Now, d))
 }
 
