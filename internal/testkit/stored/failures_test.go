@@ -115,6 +115,19 @@ func TestSavedDrawsFail(t *testing.T) {
 	})
 }
 
+// TestPropertyRepeatsSavedDraws: these files have rapid's words, but neither the values nor where the scenario's words end.
+func TestPropertyRepeatsSavedDraws(t *testing.T) {
+	for test, want := range map[string]string{
+		"TestBuggyParcels": "137 parcels do not fit into 3 trucks",
+		"TestBuggySlowJob": "a job of 9 s has outlasted its lock",
+	} {
+		got := workload("69189102/tests").run(t, false, "^"+test+"$", "-rapid.checks=0")
+		if got.status == 0 || !strings.Contains(got.stdout, want) {
+			t.Errorf("want %q, got %+v", want, got)
+		}
+	}
+}
+
 // TestReplaysOfUnfixedCodeFail runs the regression tests that replay a saved failure with the code that still has the bug.
 func TestReplaysOfUnfixedCodeFail(t *testing.T) {
 	for w, tests := range map[workload]int{"cdc40b55/tests": 2, "59fd829a/tests": 4, "a6df39f3/tests": 2} {

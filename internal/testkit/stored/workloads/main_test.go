@@ -19,6 +19,7 @@ import (
 	tests3d8ad19f "driftlock/stored/workloads/3d8ad19f/tests"
 	token3d8ad19f "driftlock/stored/workloads/3d8ad19f/token"
 	tests59fd829a "driftlock/stored/workloads/59fd829a/tests"
+	tests69189102 "driftlock/stored/workloads/69189102/tests"
 	tests6b4fa8af "driftlock/stored/workloads/6b4fa8af/tests"
 	tests6ebe3d35 "driftlock/stored/workloads/6ebe3d35/tests"
 	lease9284850c "driftlock/stored/workloads/9284850c/lease"
@@ -48,6 +49,7 @@ var testsByFolder = map[string][]testing.InternalTest{
 	"3d8ad19f/tests":        tests3d8ad19f.Tests,
 	"3d8ad19f/token":        token3d8ad19f.Tests,
 	"59fd829a/tests":        tests59fd829a.Tests,
+	"69189102/tests":        tests69189102.Tests,
 	"6b4fa8af/tests":        tests6b4fa8af.Tests,
 	"6ebe3d35/tests":        tests6ebe3d35.Tests,
 	"9284850c/lease":        lease9284850c.Tests,
