@@ -1,7 +1,8 @@
 package simtest
 
 // This file has all uses of rapid's private fields. A rapid.T gets its random words from a stream, which either generates them
-// or reads stored ones. Property copies that stream to repeat the draws of a case, and Run counts the words that were read.
+// or reads stored ones. Property copies that stream to repeat the draws of a case, and records it to save them. Run counts the
+// words that were read.
 
 import (
 	"errors"
@@ -31,6 +32,10 @@ var (
 	unreadField   = rapidField{[]string{"s", "buf"}, reflect.Slice} // only a stream of stored words has it
 	recordedField = rapidField{[]string{"s", "data"}, reflect.Slice}
 	countField    = rapidField{[]string{"s", "dataLen"}, reflect.Int} // of the words that were read, but not recorded
+	recordsField  = rapidField{[]string{"s", "persist"}, reflect.Bool}
+	groupsField   = rapidField{[]string{"s", "groups"}, reflect.Slice} // of the recorded words
+	testField     = rapidField{[]string{"tb"}, reflect.Interface}
+	logsField     = rapidField{[]string{"tbLog"}, reflect.Bool} // to its test, unless it has a rawLog
 )
 
 // of returns the field, which can be set, or the zero Value if rt lacks it.
@@ -62,7 +67,9 @@ func requireRapidFields(t *testing.T) {
 
 func checkRapidFields(t *testing.T) (err error) {
 	rapid.MakeFuzz(func(rt *rapid.T) {
-		for _, f := range []rapidField{streamField, failureField, logField, unreadField, recordedField, countField} {
+		for _, f := range []rapidField{
+			streamField, failureField, logField, unreadField, recordedField, countField, recordsField, groupsField, testField, logsField,
+		} {
 			if !f.of(rt).IsValid() {
 				err = fmt.Errorf("rapid.T has no %v field %q", f.kind, f.path[len(f.path)-1])
 			}
@@ -90,14 +97,14 @@ func storedWords(rt *rapid.T) int {
 	if !unread.IsValid() {
 		return -1
 	}
-	return unread.Len() + wordsRead(rt)
+	return unread.Len() + wordsAt(rt)
 }
 
 // isStored reports whether a case comes from a file or from shrinking.
 func isStored(rt *rapid.T) bool { return storedWords(rt) >= 0 }
 
 // wordsRead returns a count that grows with each random word that a case draws. With stored words, it begins at 0. It stays 0
-// while rapid repeats a failure to record its words.
+// while the words are recorded.
 func wordsRead(rt *rapid.T) int {
 	if read := countField.of(rt); read.IsValid() {
 		return int(read.Int())
@@ -105,10 +112,102 @@ func wordsRead(rt *rapid.T) int {
 	return 0
 }
 
+// wordsAt returns how far a case has got in its random words, whether rapid records them or not.
+func wordsAt(rt *rapid.T) int {
+	if recorded := recordedField.of(rt); recorded.IsValid() {
+		return wordsRead(rt) + recorded.Len()
+	}
+	return wordsRead(rt)
+}
+
 // The functions below need requireRapidFields.
 
-// wordsAt returns how far a case has got in its random words, whether rapid records them or not.
-func wordsAt(rt *rapid.T) int { return wordsRead(rt) + recordedField.of(rt).Len() }
+// isRepetition reports whether a random case has just failed, and rapid repeats it before it shrinks it.
+func isRepetition(rt *rapid.T) bool { return !isStored(rt) && recordsField.of(rt).Bool() }
+
+// hasWords reports whether a case that is about to begin has these stored words.
+func hasWords(rt *rapid.T, words []uint64) bool {
+	return isStored(rt) && slices.Equal(unreadField.of(rt).Interface().([]uint64), words)
+}
+
+// recordWords makes a case that is about to begin keep the words that it reads.
+func recordWords(rt *rapid.T) { recordsField.of(rt).SetBool(true) }
+
+// recordedWords returns the words that a case has read so far, in a form that doesn't depend on -short or -rapid.steps.
+//
+// Before each step, rt.Repeat reads a word as a fraction, and goes on if that reaches a threshold. The flags move the
+// threshold, and shrinking leaves the word exactly on it. So this function replaces the word by the largest or by the smallest.
+func recordedWords(rt *rapid.T) []uint64 {
+	const goesOn, stops = 1<<53 - 1, 0
+	words := slices.Clone(recordedField.of(rt).Interface().([]uint64))
+	for _, group := range groupsField.of(rt).Seq2() {
+		begin, end := int(group.FieldByName("begin").Int()), int(group.FieldByName("end").Int())
+		switch {
+		case group.FieldByName("label").String() != "Repeat@repeat":
+		case end == begin+1: // no step has followed the word
+			words[begin] = stops
+		default:
+			words[begin] = goesOn
+		}
+	}
+	return words
+}
+
+// reserveWords lets a generator read any number of stored words. Its result then puts the case n words after where it is now.
+func reserveWords(rt *rapid.T, n int) (skipRest func()) {
+	unread, count := unreadField.of(rt), wordsRead(rt)
+	if n <= 0 || n > unread.Len() { // somebody has edited the file
+		return func() {}
+	}
+	rest := unread.Slice(n, unread.Len())
+	addSpareWords(rt)
+	return func() {
+		unread.Set(rest)
+		countField.of(rt).SetInt(int64(count + n))
+	}
+}
+
+// watchDraws shows each draw of a case to see. Rapid hands a drawn value only to the Logf of its test, so a drawWatcher takes
+// the place of that test.
+func watchDraws(t *testing.T, rt *rapid.T, see func(label string, value any)) {
+	w := &drawWatcher{T: t, see: see, output: rt.Output()}
+	w.raw, w.logsToTest = logField.of(rt).Interface().(*log.Logger), logsField.of(rt).Bool()
+	testField.of(rt).Set(reflect.ValueOf(w))
+	logsField.of(rt).SetBool(true)
+	logField.of(rt).SetZero()
+}
+
+// A drawWatcher passes the log of a case on to where it would have gone.
+type drawWatcher struct {
+	*testing.T
+	see        func(label string, value any)
+	output     io.Writer
+	raw        *log.Logger
+	logsToTest bool
+}
+
+func (w *drawWatcher) Output() io.Writer { return w.output }
+
+func (w *drawWatcher) Logf(format string, args ...any) {
+	w.Helper()
+	if format == "[rapid] draw %v: %#v" {
+		w.see(fmt.Sprint(args[0]), args[1])
+	}
+	if w.raw != nil {
+		w.raw.Printf(format, args...)
+	} else if w.logsToTest {
+		w.T.Logf(format, args...)
+	}
+}
+
+func (w *drawWatcher) Log(args ...any) {
+	w.Helper()
+	if w.raw != nil {
+		w.raw.Print(args...)
+	} else if w.logsToTest {
+		w.T.Log(args...)
+	}
+}
 
 // copyWords gives one case a copy of the stream of another, so that both draw the same values from now on.
 func copyWords(to, from *rapid.T) {

@@ -18,7 +18,7 @@ func TestRapidFieldsAreKnown(t *testing.T) {
 func TestMissingFieldOfRapidIsRefused(t *testing.T) {
 	fields := map[string]*rapidField{
 		"stream": &streamField, "failure": &failureField, "unread": &unreadField, "recorded": &recordedField, "count": &countField,
-		"log": &logField,
+		"log": &logField, "records": &recordsField, "groups": &groupsField, "test": &testField, "logs": &logsField,
 	}
 	for name, field := range fields {
 		t.Run(name, func(t *testing.T) {

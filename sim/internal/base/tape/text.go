@@ -110,6 +110,7 @@ func (t Text) Matches(saved string) bool {
 type printer struct {
 	isForPeople        bool
 	isBrief            bool
+	portable           *portable // nil unless it prints for Portable
 	hasTwin, needsTwin bool
 	spent              int
 	seen               map[pointer]int // by the order in which they were first printed
@@ -137,6 +138,10 @@ func (p *printer) text(v, twin reflect.Value, depth int) string {
 		return elided
 	case kind == reflect.Interface:
 		return p.text(v.Elem(), part(twin, reflect.Value.Elem), depth)
+	case p.portable != nil && p.portable.skips(v):
+		return p.spend("?")
+	case p.portable != nil && marshaled(v) != "":
+		return p.spend(marshaled(v))
 	case kind == reflect.Pointer && !p.hasTwin:
 		p.needsTwin = true
 		return elided
@@ -241,7 +246,7 @@ func plainText(v reflect.Value) string {
 
 func (p *printer) fields(v, twin reflect.Value, depth int) (texts []string) {
 	for field, value := range v.Fields() {
-		if p.isBrief && value.IsZero() {
+		if omitsZero := p.isBrief || p.portable != nil; omitsZero && value.IsZero() {
 			continue
 		}
 		same := part(twin, func(twin reflect.Value) reflect.Value { return twin.FieldByIndex(field.Index) })
@@ -283,7 +288,7 @@ func (p *printer) entries(v, twin reflect.Value, depth int) (texts []string) {
 		if e.twin.IsValid() {
 			twinKey = key
 		}
-		ofKey := printer{isForPeople: p.isForPeople, isBrief: p.isBrief, hasTwin: p.hasTwin, spent: budget - longest}
+		ofKey := printer{isForPeople: p.isForPeople, isBrief: p.isBrief, portable: p.portable, hasTwin: p.hasTwin, spent: budget - longest}
 		e.key = ofKey.text(key, twinKey, depth) + ": "
 		p.needsTwin = p.needsTwin || ofKey.needsTwin
 		all = append(all, e)

@@ -23,7 +23,8 @@ type Field struct {
 
 // descriptive are the fields that decide nothing in a run.
 var descriptive = []string{
-	"name", "about", "cause", "source", "claim", "expect", "clock_bound", "saved_by", "rapid_draws", "remedies", "failed_check",
+	"name", "about", "cause", "source", "claim", "expect", "clock_bound", "saved_by", "rapid_draws", "rapid_case", "remedies",
+	"failed_check",
 }
 
 // Differing returns the fields that differ, but for those that decide nothing in a run.

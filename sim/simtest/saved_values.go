@@ -1,0 +1,124 @@
+package simtest
+
+// A saved failure has rapid's random words, but an edit of the property can make other values of the same words. This file
+// records the values when a failure is saved, and compares them when it is replayed.
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"driftlock/internal/terminal"
+	"driftlock/sim"
+	"driftlock/sim/internal/base/drawn"
+	"driftlock/sim/internal/base/tape"
+
+	"pgregory.net/rapid"
+)
+
+// A drawRecord has the draws of a case that may be saved, or that replays a file.
+type drawRecord struct {
+	drawn.Case
+	rt           *rapid.T
+	saved        *drawn.Case // what the draws should be; nil unless the case replays a file
+	isInScenario bool
+}
+
+// recordDraws begins the record of a case. Saved may be nil.
+func (c *ownedCase) recordDraws(rt *rapid.T, saved *drawn.Case) {
+	c.record = &drawRecord{Case: drawn.Case{Property: c.nth}, rt: rt, saved: saved}
+	if saved == nil {
+		recordWords(rt)
+	}
+	if !flagOf[bool]("debug") { // rapid then logs the draws inside of generators too, which a replay would miss
+		watchDraws(c.t, rt, c.record.add)
+	}
+}
+
+// add records a draw, unless it is a part of the scenario or can't be compared.
+func (r *drawRecord) add(label string, value any) {
+	if r.isInScenario {
+		return
+	}
+	text := "?"
+	recovered(func() { text = tape.Portable(value, reflect.TypeFor[sim.Scenario](), reflect.TypeFor[sim.Space]()) }) // it calls the value's methods
+	if strings.HasPrefix(label, "#") {                                                                               // rapid numbers the draws without a label
+		label = ""
+	}
+	if text != "?" {
+		r.Values = append(r.Values, drawn.Value{Label: strings.ToValidUTF8(label, "?"), Text: text})
+	}
+}
+
+// beginScenario is called before a scenario is drawn, and its result afterwards. Each space needs its own number of words. So
+// in a replay, the next draw begins where it began when the file was saved.
+func beginScenario(rt *rapid.T) (end func()) {
+	c := caseOf(rt.Name())
+	if c == nil || c.record == nil {
+		return func() {}
+	}
+	r, from := c.record, wordsAt(rt)
+	skipRest := func() {}
+	if r.saved != nil {
+		if i := slices.IndexFunc(r.saved.Scenarios, func(s drawn.Span) bool { return s.From == from }); i >= 0 {
+			skipRest = reserveWords(rt, r.saved.Scenarios[i].Words)
+		}
+	}
+	if c.further != nil { // a rerun only repeats the draws
+		return skipRest
+	}
+	r.isInScenario = true
+	return func() {
+		skipRest()
+		r.isInScenario = false
+		r.Scenarios = append(r.Scenarios, drawn.Span{From: from, Words: wordsAt(rt) - from})
+	}
+}
+
+// forFile returns what a saved failure needs to repeat the draws so far.
+func (r *drawRecord) forFile() (draws, *drawn.Case) {
+	return drawsOfWords(recordedWords(r.rt)), new(r.Case)
+}
+
+// requireSavedValues ends the test if the replay of a file has drawn other values than the saved ones. A case that was skipped
+// may lack some. The record may be nil.
+func (r *drawRecord) requireSavedValues(t *testing.T, file string, isSkipped bool) {
+	t.Helper()
+	if r == nil || r.saved == nil || flagOf[bool]("debug") {
+		return
+	}
+	if change := changedDraw(r.saved.Values, r.Values, isSkipped); change != "" {
+		t.Fatal(terminal.Text(fmt.Sprintf("%s no longer replays its failure: %s. So a pass would show no fix.\n"+
+			"To renew the file, delete it, undo your fix, and let the test fail again. "+
+			"If the saved value can no longer occur, just delete the file.", file, change)))
+	}
+}
+
+// changedDraw describes the first saved value that a case has not drawn again, or returns "". The case may have renamed its
+// draws, or added others.
+func changedDraw(saved, now []drawn.Value, mayLackSome bool) string {
+	isSame := func(a, b drawn.Value) bool { return a.Text == b.Text }
+	if slices.EqualFunc(saved, now[:min(len(now), len(saved))], isSame) {
+		return ""
+	}
+	unmatched := slices.Clone(now)
+	for _, was := range saved {
+		name := fmt.Sprintf("the draw %q", was.Label)
+		if was.Label == "" {
+			name = "a draw without a label"
+		}
+		i := slices.IndexFunc(unmatched, func(v drawn.Value) bool { return v.Label == was.Label })
+		switch {
+		case i < 0 && mayLackSome:
+			return ""
+		case i < 0:
+			return fmt.Sprintf("%s gave %s when the file was saved, and the property doesn't make it now", name, was.Text)
+		case !isSame(was, unmatched[i]):
+			return fmt.Sprintf("%s gave %s when the file was saved, and gives %s now", name, was.Text, unmatched[i].Text)
+		}
+		unmatched = slices.Delete(unmatched, i, i+1)
+	}
+	return ""
+}
