@@ -10,7 +10,12 @@ import { drawLegend, drawMap } from './map.js';
 /** @type {Metric[]} */
 const mappable = [
   ...metrics,
-  { name: 'Smallest safe factor, by the formula', figure: 'needed', of: (c) => c.least_factor ?? NaN, format: String },
+  {
+    name: 'Smallest safe factor, by the formula',
+    figure: 'needed',
+    of: (c) => Math.min(c.least_factor ?? NaN, 1),
+    format: (factor) => (factor < 1 ? String(factor) : 'none'), // a factor of 1 leaves nothing of the TTL
+  },
   { name: 'Grants', figure: 'grants', of: (c) => c.grants, format: String },
 ];
 
