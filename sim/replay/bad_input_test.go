@@ -50,3 +50,12 @@ func TestMoreMeasuredServersThanALockHas(t *testing.T) {
 	expect(t, "tune --measured m.json", 2, "has 65 servers", "at most 64", "--nodes 5")
 	expect(t, "tune --measured m.json --nodes 1 --runs 1", 0)
 }
+
+func TestStepsWithoutAServer(t *testing.T) {
+	t.Chdir(t.TempDir())
+	create(t, "s.json", `{"version": 1, "until": "10s", "service": {"recovery": "2s", "shutdown": "5s"}, "lock": {"ttl": "10s"},
+		"nodes": [], "network": {}, "clients": [{"name": "c1", "steps": [{"do": "sleep", "for": "1s"}]}]}`)
+	for _, command := range []string{"run s.json", "shrink s.json", "diff s.json --set until=11s"} {
+		expect(t, command, 2, "replay: nodes: the clients' steps use a lock, which needs a server")
+	}
+}

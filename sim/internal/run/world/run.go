@@ -162,6 +162,10 @@ func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
 		r.w = w
 		return nil, err
 	}
+	if w.runsSteps && len(w.Scenario.Nodes) == 0 { // the format allows that for a test's own code
+		r.w = w
+		return nil, errors.New(`nodes: the clients' steps use a lock, which needs a server: add one, such as {"name": "A"}`)
+	}
 	w.reset(r.opts.most)
 	if err := r.drive(w); w.adoptsRegistry(err) {
 		w.driver.Close()
