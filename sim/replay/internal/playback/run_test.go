@@ -65,3 +65,14 @@ func TestSavedFailureThatPasses(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandForStandardInputRunsWithoutIt(t *testing.T) {
+	piped, err := Load("-", strings.NewReader(string(scenario.Plain(2, 3).AppendJSON(nil))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	again, err := Load(piped.RunArgs()[1], strings.NewReader(""))
+	if err != nil || string(again.Scenario.AppendJSON(nil)) != string(piped.Scenario.AppendJSON(nil)) {
+		t.Errorf("%q loads another scenario: %v", piped.RunArgs(), err)
+	}
+}
