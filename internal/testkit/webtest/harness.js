@@ -82,8 +82,8 @@ async function open(path, width = 1280) {
 }
 
 try {
-  await (await import(`${location.origin}/test.js`)).default(open);
+  await (await import(new URL('test.js', location.href).href)).default(open);
 } catch (error) {
   failures.push(String(error));
 }
-await fetch('/result', { method: 'POST', body: failures.join('\n') || 'ok' });
+await fetch(document.body.dataset.result ?? '', { method: 'POST', mode: 'no-cors', body: failures.join('\n') || 'ok' });

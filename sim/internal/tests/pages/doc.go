@@ -1,0 +1,2 @@
+// Package pages tests, in a browser, the pages that a user's tests write.
+package pages
