@@ -33,3 +33,11 @@ func TestPageShowsWhatAtPrints(t *testing.T) {
 		return mux
 	}, "testdata/page.test.js")
 }
+
+func TestChartHasNoRowForKeysThatDoNotExist(t *testing.T) {
+	const row = "others can't get it"
+	expect(t, "run slow-clock", 1, row)
+	if out := expect(t, "run doc-local-mutex", 1, `c1 trusts "k"`); strings.Contains(out, row) {
+		t.Errorf("no server has a key, but the chart has that row:\n%s", out)
+	}
+}

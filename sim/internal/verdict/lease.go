@@ -46,6 +46,13 @@ func (l Lease) Margin() time.Duration { return time.Duration(l.ExclusionEnds - l
 // RanOut reports whether trust ended at the deadline, and not before.
 func (l Lease) RanOut() bool { return l.TrustEnds == l.Deadline }
 
+// IsBacked reports whether keys or promises have kept others out for some time. A lock may ask no server, and a critical
+// section may have no lock.
+func (l Lease) IsBacked() bool {
+	isOfNamedKey := l.grant.Kind == history.Executed
+	return (l.mustBlock > 0 || isOfNamedKey) && l.Granted < l.ExclusionEnds
+}
+
 // lastLease returns the newest of some leases, or nil.
 func lastLease(leases []Lease, is func(*Lease) bool) *Lease {
 	for i := len(leases) - 1; i >= 0; i-- {

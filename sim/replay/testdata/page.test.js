@@ -17,7 +17,7 @@ export default async function (open) {
   }
 
   const page = await open('/doc-pause-30s.html', 390);
-  const flags = page.all('#reasons code span');
+  const flags = page.all('#reasons dd:nth-last-of-type(3) code span');
   page.check(flags.length === 2 && flags.every((flag) => flag.getClientRects().length === 1), 'no flag of Set wraps');
   page.check(page.all('#reasons .copy').length === 2, 'Set and Replay can be copied');
 }

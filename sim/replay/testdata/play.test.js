@@ -12,12 +12,20 @@ export default async function (open) {
     page.check(page.box('#chart .allowance').bottom < fold, 'verdict, leases and clocks are in sight');
     const columns = new Set(page.all('[type=range]').map((slider) => slider.getBoundingClientRect().left));
     page.check(columns.size <= 2, 'the sliders are aligned');
+    page.check(page.box('#close-up').top > page.box('.legend').bottom, 'the close-up stands apart from the chart');
+    page.click('#trace li');
+    const [line, panel] = [page.box('#trace [aria-selected]'), page.box('#state')];
+    page.check(line.top >= 0 && line.bottom <= panel.top + 1, 'a selected line is in sight');
+    page.check(panel.height > 200 && panel.bottom <= fold + 1, 'and so is its state');
     await moveControls(page);
     /** @type {HTMLElement} */ (page.one('summary')).focus();
     page.check(page.box('summary').bottom <= fold, 'the controls do not hide the focus');
   }
   await checkPresets(await open('/'));
   await checkNoGrant(await open('/'));
+  await checkStrip(await open('/'));
+  await checkLinkedScenarios(open);
+  await checkWithoutServer(await open('/'));
 
   const broken = await open('/#{"ttl%');
   await settled(broken);
@@ -77,6 +85,57 @@ async function checkPresets(page) {
 }
 
 /** @param {Page} page */
+async function checkStrip(page) {
+  for (const [factor, status] of Object.entries({ 29: 'violated', 30: 'held' })) {
+    await settled(page);
+    page.fill('#factor', factor);
+    await settled(page);
+    await page.until(() => page.all('#outcomes i').length > 0);
+    const [slider, thumbWidth] = [page.box('#factor'), 16];
+    const thumb = slider.left + thumbWidth / 2 + (slider.width - thumbWidth) * Number(factor) / 400;
+    const { left, right } = page.box(`#outcomes .${status}`);
+    page.check(page.one('#headline .badge').matches(`.${status}`), `factor ${factor} is ${status}`);
+    page.check(left <= thumb && thumb <= right, `and so is the strip below its thumb`);
+  }
+  page.fill('#slow', 100);
+  await settled(page);
+  page.check(page.all('#outcomes i').length === 0, 'the strip of another scenario is gone at once');
+}
+
+/** @param {Open} open */
+async function checkLinkedScenarios(open) {
+  /** @param {string} name */
+  const openLink = async (name) => {
+    const { text } = await (await fetch('/call/scenario', { method: 'POST', body: name })).json();
+    const page = await open(`/#${encodeURIComponent(text)}`);
+    await settled(page);
+    return page;
+  };
+  const crash = await openLink('fault-crash-client');
+  crash.check(crash.text('#forget-value') === '0', 'a client that crashes is no server that loses keys');
+  crash.fill('#forget', 1);
+  await settled(crash);
+  crash.check(JSON.parse(crash.text('#scenario')).faults.length === 2, 'and the slider keeps that crash');
+  const pause = await openLink('fault-pause-node');
+  pause.check(pause.text('#pause-value') === '0 s', 'the pause of a server is not that of c1');
+  const short = await openLink('g6-truncation');
+  for (const slider of ['#pause', '#forget']) {
+    short.fill(slider, 1);
+    await settled(short);
+    short.check(short.box('#problem').height === 0, `${slider} works in a short run`);
+  }
+}
+
+/** @param {Page} page */
+async function checkWithoutServer(page) {
+  await settled(page);
+  page.window.fetch = () => Promise.reject(new Error('the server is down'));
+  page.click('#presets :nth-child(2)');
+  await page.until(() => page.box('#problem').height > 0);
+  page.check(page.text('#presets [aria-pressed=true]') === 'A slow clock', 'the preset that is shown stays marked');
+}
+
+/** @param {Page} page */
 async function checkNoGrant(page) {
   await settled(page);
   page.fill('#late', 300);
@@ -88,7 +147,8 @@ async function checkNoGrant(page) {
 /** @param {Page} page */
 async function moveControls(page) {
   await page.until(() => page.all('#outcomes i').length > 0);
-  page.check(page.all('#outcomes .violated').length === 3, 'factors below 0.03 fail with a clock that is 3 % slow');
+  const failing = getComputedStyle(page.one('#outcomes .violated')).flexGrow;
+  page.check(failing === '30', 'factors below 0.03 fail with a clock that is 3 % slow');
   page.fill('#search', '9.7s');
   await page.until(() => page.one('#state').ariaBusy === 'false');
   page.check(page.text('#state-text').startsWith('At true time 9.7s'), 'the simulator gives the state at any time');

@@ -42,6 +42,9 @@ export default async function (open) {
     page.check(filtered(write).some((text) => text.includes('SET title')), 'a step finds its row');
     page.check(filtered('nowhere').length === 0, 'an unknown word has no rows');
     page.check(page.all('#matches')[0].textContent.startsWith('0 of'), 'no match is told');
+    filtered('9999');
+    page.check(/only \d+ steps/.test(page.text('#matches')), 'a step beyond the end is refused');
+    page.check(!page.text('#at-command').includes('9999'), 'and gets no command');
     page.check(filtered('').length === unfiltered.length, 'an empty filter folds the rows again');
   }
 }

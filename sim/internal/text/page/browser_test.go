@@ -21,6 +21,7 @@ func TestInBrowser(t *testing.T) {
 		}
 		pages := webtest.Pages{"/others": "/long"}
 		pages["/long"], _ = longPage(t)
+		pages["/long-names"] = longNamesPage(t)
 		pages["/lost-update"] = lostUpdatePage(t)
 		for i, file := range files {
 			name := strings.TrimSuffix(filepath.Base(file), ".json")
@@ -35,6 +36,15 @@ func TestInBrowser(t *testing.T) {
 		}
 		return pages
 	}, "testdata/run.test.js")
+}
+
+// longNamesPage returns a page whose clients have names that differ only at the end.
+func longNamesPage(t *testing.T) string {
+	t.Helper()
+	sc := scenario.Plain(2, 1)
+	sc.Clients[0].Name, sc.Clients[1].Name = "api-server-1", "api-server-2"
+	text, _ := render(t, sc)
+	return text
 }
 
 // lostUpdatePage returns a page with one key, and a violation that belongs to no key.

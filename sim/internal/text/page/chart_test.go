@@ -40,3 +40,30 @@ func TestFirstViewHasTheCauses(t *testing.T) {
 		}
 	}
 }
+
+func chartOfCatalogue(t *testing.T, name string) chart {
+	t.Helper()
+	sc, err := scenario.Load("../../base/catalog/" + name + ".json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, c := render(t, sc)
+	return c
+}
+
+func TestFirstViewHasTheLeasesOfALateWrite(t *testing.T) {
+	t.Parallel()
+	c := chartOfCatalogue(t, "s14-delayed-store-write")
+	if len(c.Leases) != 2 || c.Home.From > c.Leases[0].From || c.Home.To < c.At {
+		t.Errorf("the view goes %v, but the leases are %+v, and the write is at %d", c.Home, c.Leases, c.At)
+	}
+}
+
+func TestOnlyLeasesWithKeysKeepOthersOut(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]bool{"doc-local-mutex": false, "slow-clock": true} {
+		if c := chartOfCatalogue(t, name); c.Leases[0].Backed != want || c.Leases[1].Backed != want {
+			t.Errorf("%s has the leases %+v, want Backed = %v", name, c.Leases, want)
+		}
+	}
+}

@@ -12,12 +12,15 @@ import (
 	"time"
 
 	"driftlock/internal/terminal"
+	"driftlock/redlock"
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/text/moment"
+	"driftlock/sim/internal/verdict"
 )
 
 const (
-	longRun        = 2_000 // steps; a longer run has states only around its violation and its faults
+	longRun        = 2_000 // steps; a longer run has states only around its violation, its leases and its faults
 	maxStatesBytes = 300_000
 
 	// Computing a state reads all earlier steps. maxStepsRead limits that work for all states of a long run together.
@@ -25,6 +28,7 @@ const (
 
 	linesAroundSubject = 60
 	linesAroundFault   = 10
+	firstLeaseSteps    = 20 // a lease may have thousands of renewals, which would crowd out the other states
 )
 
 // states is the type States of files/state.js.
@@ -46,7 +50,8 @@ func (p position) compare(q position) int {
 
 type state struct {
 	position
-	Text string `json:"text"`
+	Moment position `json:"moment"` // has both its time and the last step up to it, so that all states have one order
+	Text   string   `json:"text"`
 }
 
 // A stop is a line or row of a page that the reader can select.
@@ -55,20 +60,20 @@ type stop struct {
 	isDetail bool // it is hidden at first
 }
 
-// packStates returns the states at the stops of a page that has pageBytes without them. Subject is the time of the
-// violation or failure. The states of a long run add at most two thirds to the page, with base64's overhead.
-func packStates(h *history.History, stops []stop, subject int64, pageBytes int) ([]byte, error) {
+// packStates returns the states at the stops of a page that has pageBytes without them. The states of a long run add
+// at most two thirds to the page, with base64's overhead.
+func packStates(h *history.History, stops []stop, s subject, pageBytes int) ([]byte, error) {
 	limit := maxStatesBytes
-	wanted := byImportance(stops, subject, faultTimes(h), h.Len() > longRun)
+	wanted := byImportance(stops, s.at, leaseSteps(h, s), faultTimes(h), h.Len() > longRun)
 	if h.Len() > longRun {
 		limit = min(limit, pageBytes/2)
-		wanted = wanted[:min(len(wanted), max(maxStepsRead/h.Len(), 1))]
+		wanted = wanted[:min(len(wanted), len(runStart)+max(maxStepsRead/h.Len(), 1))]
 	}
 	var all []state
 	for _, p := range wanted {
 		m, err := moment.Of(h, moment.Position{Step: p.Step, Time: time.Duration(p.At)})
 		if err == nil { // --at refuses the same times, which lie beyond the end of any run
-			all = append(all, state{p, terminal.Text(m.String())})
+			all = append(all, state{p, position{m.Step, m.At}, terminal.Text(m.String())})
 		}
 	}
 	for ; ; all = all[:len(all)/2] {
@@ -81,7 +86,7 @@ func packStates(h *history.History, stops []stop, subject int64, pageBytes int) 
 
 // compress sorts the states by time first, because neighbours have nearly the same text.
 func compress(all []state) ([]byte, error) {
-	sorted := slices.SortedFunc(slices.Values(all), func(a, b state) int { return a.compare(b.position) })
+	sorted := slices.SortedFunc(slices.Values(all), func(a, b state) int { return a.Moment.compare(b.Moment) })
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
 	if err := json.MarshalWrite(w, sorted, jsontext.AllowInvalidUTF8(true)); err != nil {
@@ -91,18 +96,23 @@ func compress(all []state) ([]byte, error) {
 	return packed.Bytes(), err
 }
 
-// byImportance returns the distinct positions of the stops, beginning with those nearest to the subject or a fault.
-// With onlyNear, it leaves out the others.
+// runStart has the earliest time and the earliest step. With their states, any other moment has an earlier state to show.
+var runStart = []position{{At: 0}, {Step: 1}}
+
+// byImportance returns the distinct positions that should have a state. The most important are the start of the run, the
+// subject and the steps of its leases, and then the stops nearest to the subject or a fault. With onlyNear, it leaves out the other stops.
 //
 // Distance is counted in lines. It is counted once among all lines and once among the main lines, so that the reader can
 // step away from a violation whether details are shown or not.
-func byImportance(stops []stop, subject int64, faults []int64, onlyNear bool) (wanted []position) {
+func byImportance(stops []stop, subject int64, ofLeases []position, faults []int64, onlyNear bool) (wanted []position) {
 	main := slices.DeleteFunc(slices.Clone(stops), func(s stop) bool { return s.isDetail })
 	seen := map[position]bool{}
-	add := func(s stop) {
-		if !seen[s.position] {
-			seen[s.position] = true
-			wanted = append(wanted, s.position)
+	add := func(positions ...position) {
+		for _, p := range positions {
+			if !seen[p] {
+				seen[p] = true
+				wanted = append(wanted, p)
+			}
 		}
 	}
 	addAround := func(at int64, distance int) {
@@ -110,15 +120,19 @@ func byImportance(stops []stop, subject int64, faults []int64, onlyNear bool) (w
 			after, _ := slices.BinarySearchFunc(list, at+1, func(s stop, at int64) int { return cmp.Compare(s.At, at) })
 			for _, i := range []int{after - 1 - distance, after + distance} {
 				if 0 <= i && i < len(list) {
-					add(list[i])
+					add(list[i].position)
 				}
 			}
 		}
 	}
 	const mostFaults = 20
 	faults = nearest(faults, mostFaults, func(at *int64) int64 { return span{*at, *at}.distance(subject) })
+	add(runStart...)
 	for distance := range linesAroundSubject {
 		addAround(subject, distance)
+		if distance == 0 {
+			add(ofLeases[:min(len(ofLeases), firstLeaseSteps)]...)
+		}
 		if distance >= linesAroundFault {
 			continue
 		}
@@ -126,12 +140,50 @@ func byImportance(stops []stop, subject int64, faults []int64, onlyNear bool) (w
 			addAround(at, distance)
 		}
 	}
+	add(ofLeases...)
 	if !onlyNear {
 		for _, s := range stops {
-			add(s)
+			add(s.position)
 		}
 	}
 	return wanted
+}
+
+// leaseSteps returns the steps that have granted or renewed the leases of a subject. The grants come first, and then the
+// renewals, beginning with the nearest to the subject.
+func leaseSteps(h *history.History, s subject) []position {
+	var grants, renewals []position
+	for i := range h.All {
+		e := &h.All[i]
+		for j := range s.leases {
+			switch l := &s.leases[j]; {
+			case e.At < l.Granted || e.At > l.TrustEnds || !prolongs(h, e, l):
+			case e.At == l.Granted:
+				grants = append(grants, position{i + 1, e.At})
+			default:
+				renewals = append(renewals, position{i + 1, e.At})
+			}
+		}
+	}
+	distance := func(p position) int64 { return span{p.At, p.At}.distance(s.at) }
+	slices.SortStableFunc(renewals, func(p, q position) int { return cmp.Compare(distance(p), distance(q)) })
+	return append(grants, renewals...)
+}
+
+// prolongs reports whether an event during a lease grants or renews it.
+func prolongs(h *history.History, e *history.Event, l *verdict.Lease) bool {
+	isOfHolder := e.Client >= 0 && h.Scenario.Clients[e.Client].Name == l.Client
+	switch e.Kind {
+	case history.Granted, history.Extended, history.Entered:
+		return isOfHolder && h.Text(e.Key) == l.Key
+	case history.Promised:
+		return h.Text(e.Owner) == l.Client && h.Text(e.Key) == l.Key
+	case history.Executed: // no lock reports an inferred lease, so only the servers show it
+		effect := lockop.EffectOf(e.Op, true)
+		keepsKey := e.Status == redlock.Done && (effect == lockop.Sets || effect == lockop.ChangesTTL)
+		return l.Inferred() && isOfHolder && keepsKey && h.Text(e.Key) == l.Key
+	}
+	return false
 }
 
 // faultTimes returns when the faults of a run begin and end.

@@ -69,3 +69,34 @@ func TestLongRunHasStatesAroundItsViolationAndFaults(t *testing.T) {
 		t.Errorf("%d of %d lines have a state", len(texts), len(c.Lines))
 	}
 }
+
+func TestLongRunHasStatesAtItsStartAndAtGrantsAndRenewals(t *testing.T) {
+	t.Parallel()
+	sc := longRunScenario()
+	for i := range sc.Clients { // the first holder renews its lease until the servers lose its key
+		sc.Clients[i].Steps[1].Do, sc.Clients[i].Steps[1].For = "watch", 40e9
+	}
+	_, c := render(t, sc)
+	if c.States.Steps <= longRun {
+		t.Fatalf("the run has only %d steps", c.States.Steps)
+	}
+	texts := statesOf(t, c)
+	for _, p := range []position{{At: 0}, {Step: 1}} {
+		if texts[p] == "" {
+			t.Errorf("%+v has no state, so a later moment may have no earlier one", p)
+		}
+	}
+	holder := c.Leases[slices.IndexFunc(c.Leases, func(l lease) bool { return l.Subject })]
+	found := 0
+	for _, l := range c.Lines {
+		if l.Lane == holder.Lane && l.At <= holder.To && (l.Kind == "granted" || l.Kind == "extended") {
+			found++
+			if texts[position{l.Step, l.At}] == "" {
+				t.Errorf("the line %q has no state", l.Text)
+			}
+		}
+	}
+	if found < 4 {
+		t.Errorf("the lease has only %d grants and renewals", found)
+	}
+}

@@ -62,7 +62,9 @@ func Draw(h *history.History, v verdict.Verdict) *Picture {
 			blocked := Row{Name: "others can't get it", Sort: Blocked, key: key}
 			for _, l := range leases {
 				trust.Bars = append(trust.Bars, Bar{l.Granted, min(l.TrustEnds, end)})
-				blocked.Bars = append(blocked.Bars, Bar{l.Granted, min(l.ExclusionEnds, end)})
+				if l.IsBacked() {
+					blocked.Bars = append(blocked.Bars, Bar{l.Granted, min(l.ExclusionEnds, end)})
+				}
 			}
 			p.Rows = append(p.Rows, trust, blocked)
 		}

@@ -1,5 +1,5 @@
 import { svg } from '../../web/files/dom.js';
-import { clamp, clipped, fit, stripes, textWidth } from '../../web/files/plot.js';
+import { clamp, clipped, fit, fitName, stripes, textWidth } from '../../web/files/plot.js';
 import { view } from './view.js';
 
 /** @import { Attributes } from '../../web/files/dom.js' */
@@ -64,8 +64,10 @@ export class Canvas {
   name(lane, y, note = '') {
     const { name, role } = view.run.lanes[lane];
     const style = role === 'client' ? `fill: ${colourOf(lane)}` : '';
-    const label = svg(this.front, 'text', { x: this.narrow ? 0 : 6, y });
-    svg(label, 'tspan', { class: 'strong', style }, fit(name, this.left - (this.narrow ? 2 : 10)));
+    const label = svg(this.front, 'text', { class: 'name', x: this.narrow ? 0 : 6, y });
+    const shown = fitName(name, this.left - (this.narrow ? 2 : 10));
+    if (shown !== name) svg(label, 'title', {}, name);
+    svg(label, 'tspan', { class: 'strong', style }, shown);
     if (this.narrow) return;
     const beside = textWidth(name) + textWidth(note) * 0.9 + 12 <= this.left;
     if (!beside) label.setAttribute('y', String(y - 7));

@@ -5,6 +5,7 @@ import { Canvas, colourOf } from './canvas.js';
 import { drawDrift, hasDrift } from './drift.js';
 import { drawLeases, violationsInSight } from './leases.js';
 import { drawMachines } from './machines.js';
+import { uncover } from './state.js';
 import { stepTrace } from './trace.js';
 import { centre, changes, chosenTime, look, lookingAt, pan, reset, select, selectTime } from './view.js';
 import { view, wholeRun, zoom } from './view.js';
@@ -84,13 +85,19 @@ function drawAxis(canvas, bottom) {
   /** @type {(at: number, step: number) => string} */
   const label = (at, step) => `${(at / 1e9).toFixed(Math.max(0, 9 - Math.floor(Math.log10(step))))} s`;
   const room = textWidth(label(view.to, (view.to - view.from) / 10)) + 28;
-  const { values, step } = ticks(view.from, view.to, (canvas.right - canvas.left) / room);
+  /** @type {(at: number, step: number) => boolean} */
+  const hasLabel = (at, step) => canvas.x(at) + textWidth(label(at, step)) / 2 < canvas.width;
+  const count = (canvas.right - canvas.left) / room;
+  const sparse = ticks(view.from, view.to, count);
+  const showsScale = sparse.values.filter((at) => at >= 0 && hasLabel(at, sparse.step)).length >= 2;
+  const finer = ticks(view.from, view.to, 2.6 * (view.to - view.from) / sparse.step); // the next of 5, 2 and 1
+  const { values, step } = showsScale ? sparse : finer;
   const y = bottom - 6;
   svg(canvas.back, 'text', { class: 'tick', x: canvas.narrow ? 0 : 6, y }, canvas.narrow ? 'time' : 'true time');
   for (const at of values.filter((at) => at >= 0)) {
-    const [x, text] = [canvas.x(at), label(at, step)];
+    const x = canvas.x(at);
     svg(canvas.back, 'line', { class: 'rule', x1: x, x2: x, y1: bottom - 3, y2: canvas.y, opacity: 0.6 });
-    if (x + textWidth(text) / 2 < canvas.width) svg(canvas.back, 'text', { class: 'tick middle', x, y }, text);
+    if (hasLabel(at, step)) svg(canvas.back, 'text', { class: 'tick middle', x, y }, label(at, step));
   }
 }
 
@@ -104,6 +111,7 @@ function zoomToViolation() {
   view.key = x.key || view.key;
   look({ from: x.from - size, to: x.from + 2 * size });
   select(x.line);
+  uncover([...chart.querySelectorAll('.valid, rect.violation, .late')].at(-1));
 }
 
 /**
@@ -125,6 +133,15 @@ function choose(target, at) {
   drawChart();
 }
 
+/**
+ * Scrolls the page if the panel of states has opened over a click.
+ * @param {MouseEvent} click
+ */
+function uncoverClick(click) {
+  const margin = 30;
+  scrollBy(0, Math.max(click.clientY + margin - byId('state').getBoundingClientRect().top, 0));
+}
+
 /** @param {MouseEvent} event */
 const pointerX = (event) => event.clientX - chart.getBoundingClientRect().left;
 
@@ -144,7 +161,9 @@ chart.onpointerdown = (press) => {
   chart.onpointermove = follow;
   chart.onpointerup = chart.onpointercancel = (release) => {
     chart.onpointermove = chart.onpointerup = chart.onpointercancel = null;
-    if (!dragged && release.type === 'pointerup') choose(press.target, grabbed);
+    if (dragged || release.type !== 'pointerup') return;
+    choose(press.target, grabbed);
+    uncoverClick(press);
   };
   follow(press);
 };
@@ -193,6 +212,8 @@ changes.addEventListener('load', () => {
   keyMenu.replaceChildren();
   for (const name of names) html(keyMenu, 'option', { value: name }, name.slice(0, 40));
   keyMenu.hidden = names.size < 2;
+  byId('exclusive-legend').hidden = !leases.some((l) => l.backed);
+  byId('key-legend').hidden = keys.length === 0;
   byId('allowance-legend').hidden = !hasDrift();
   byId('violation').hidden = violations.length === 0;
   byId('late-legend').hidden = !violations.some((x) => x.late);

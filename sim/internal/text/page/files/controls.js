@@ -3,9 +3,11 @@ import { parseDuration, threeDigits } from '../../web/files/plot.js';
 
 /**
  * The fields of docs/reference/scenario-format.md that the controls use.
- * @typedef {{name: string, clock?: {rate?: string}, steps?: {do: string, for?: string}[]}} Machine
+ * @typedef {{name: string, clock?: {rate?: string}, persistence?: string,
+ *   steps?: {do: string, for?: string}[]}} Machine
  * @typedef {{delay?: {min?: string}}} Path
- * @typedef {{name?: string, about?: string, expect?: object, lock: {ttl: string, factor: string, fencing?: boolean},
+ * @typedef {{name?: string, about?: string, expect?: object, until: string,
+ *   lock: {ttl: string, factor: string, fencing?: boolean},
  *   nodes: Machine[], clients: Machine[], resources?: {fenced?: boolean}[], network?: {request?: Path, reply?: Path},
  *   faults?: {kind: string, on: string, at: string, for?: string}[]}} Scenario
  */
@@ -38,19 +40,32 @@ function setSpeed(machine, thousandths) {
 }
 
 /**
+ * Returns the faults of one kind on some machines.
  * @param {Scenario} sc
  * @param {string} kind
+ * @param {Machine[]} machines
  */
-const faultsOf = (sc, kind) => (sc.faults ?? []).filter((f) => f.kind === kind);
+function faultsOf(sc, kind, machines) {
+  return (sc.faults ?? []).filter((f) => f.kind === kind && machines.some((m) => m.name === f.on));
+}
 
 /**
- * Replaces all faults of a kind.
- * @type {(sc: Scenario, kind: string, machines: Machine[], lasts: string) => void}
+ * Replaces the faults of one kind on some machines. The first count of those machines get a new one.
+ * @type {(sc: Scenario, kind: string, machines: Machine[], count: number, lasts: string) => void}
  */
-function setFaults(sc, kind, machines, lasts) {
-  const others = (sc.faults ?? []).filter((f) => f.kind !== kind);
-  sc.faults = [...others, ...machines.map((m) => ({ kind, on: m.name, at: '3s', for: lasts }))];
+function setFaults(sc, kind, machines, count, lasts) {
+  const replaced = faultsOf(sc, kind, machines);
+  const others = (sc.faults ?? []).filter((f) => !replaced.includes(f));
+  const until = parseDuration(sc.until);
+  const at = until > 3e9 ? '3s' : `${Math.floor(until / 2)}ns`; // a fault must begin within the run
+  sc.faults = [...others, ...machines.slice(0, count).map((m) => ({ kind, on: m.name, at, for: lasts }))];
 }
+
+/**
+ * Returns the servers that can lose keys in a crash.
+ * @param {Scenario} sc
+ */
+const forgetful = (sc) => sc.nodes.filter((node) => node.persistence !== 'always');
 
 /** @type {Record<string, Slider>} */
 export const sliders = {
@@ -92,15 +107,15 @@ export const sliders = {
   pause: {
     label: 'Pause of c1',
     max: () => 40,
-    read: (sc) => parseDuration(faultsOf(sc, 'pause')[0]?.for) / 1e9,
-    write: (sc, n) => setFaults(sc, 'pause', n ? [sc.clients[0]] : [], `${n}s`),
+    read: (sc) => parseDuration(faultsOf(sc, 'pause', [sc.clients[0]])[0]?.for) / 1e9,
+    write: (sc, n) => setFaults(sc, 'pause', [sc.clients[0]], n ? 1 : 0, `${n}s`),
     format: (n) => `${n} s`,
   },
   forget: {
     label: 'Servers that lose keys',
-    max: (sc) => sc.nodes.length,
-    read: (sc) => faultsOf(sc, 'crash').length,
-    write: (sc, n) => setFaults(sc, 'crash', sc.nodes.slice(0, n), '500ms'),
+    max: (sc) => forgetful(sc).length,
+    read: (sc) => new Set(faultsOf(sc, 'crash', forgetful(sc)).map((f) => f.on)).size,
+    write: (sc, n) => setFaults(sc, 'crash', forgetful(sc), n, '500ms'),
     format: String,
   },
   late: {

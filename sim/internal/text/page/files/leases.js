@@ -29,7 +29,7 @@ export function drawLeases(canvas, title = 'Leases') {
     for (const l of own) {
       const bar = { class: 'valid', y, height: 18, rx: 2, fill: colourOf(lane), 'data-lease': run.leases.indexOf(l) };
       canvas.bar(l, bar, `${run.lanes[lane].name} holds the lock from ${seconds(l.from)} s to ${seconds(l.to)} s`);
-      if (l.inferred) continue;
+      if (!l.backed) continue;
       canvas.bar({ from: l.from, to: l.exclusive }, { class: 'exclusive', y: y + 20, height: 4 },
         `The servers keep other clients out until ${seconds(l.exclusive)} s`);
     }

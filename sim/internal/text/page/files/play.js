@@ -54,6 +54,10 @@ let original = shownScenario();
 const firstScenario = JSON.stringify(original);
 let wanted = ''; // the text of the scenario that is to be shown
 let isWantedOriginal = true; // it is a preset or a link, and not the result of a control
+/** @type {Element | null} */
+let wantedPreset = null; // the button of the preset that was last asked for
+/** @type {Element | null} */
+let originalPreset = null; // the button of the original, once that has run
 let running = false;
 let resting = 0;
 
@@ -74,8 +78,9 @@ async function show(text, isOriginal) {
       byId(id).replaceChildren(...page.getElementById(id)?.childNodes ?? []);
     }
     byId('problem').hidden = true;
-    if (isOriginal) original = shownScenario();
+    if (isOriginal) [original, originalPreset] = [shownScenario(), wantedPreset];
     load(!isOriginal);
+    updateOutcomes();
     resting = setTimeout(() => rest(text).catch(showProblem), 250);
   } catch (error) {
     showProblem(error);
@@ -86,6 +91,7 @@ async function show(text, isOriginal) {
     return;
   }
   showControls(shownScenario());
+  markPreset(JSON.stringify(shownScenario()) === JSON.stringify(original) ? originalPreset : null);
   byId('controls').inert = false;
   byId('result').ariaBusy = 'false';
 }
@@ -96,16 +102,60 @@ async function show(text, isOriginal) {
  */
 async function rest(text) {
   history.replaceState(null, '', `#${encodeURIComponent(text)}`);
-  const outcomes = [];
   const other = shownScenario();
-  for (let n = 0; n <= maxOf(sliders.factor); n += 10) {
+  for (let n = nextFactor(); n !== undefined; n = nextFactor()) {
     sliders.factor.write(other, n);
-    outcomes.push(await ask('status', JSON.stringify(other)));
+    const status = await ask('status', JSON.stringify(other));
     if (wanted !== text) return;
+    outcomes.set(n, status);
   }
+  drawOutcomes();
+}
+
+/**
+ * The status of the shown scenario with each factor that has run, by the position of the slider.
+ * @type {Map<number, string>}
+ */
+const outcomes = new Map();
+let outcomesFor = ''; // the scenario that they belong to, without its factor
+
+const triedFactors = () => [...outcomes.keys()].sort((a, b) => a - b);
+
+/**
+ * Returns a position of the slider that has yet to run, if there is any. That is each tenth position, and then a
+ * bisection of each interval in which the status changes.
+ */
+function nextFactor() {
+  const max = maxOf(sliders.factor);
+  const tenths = Array.from({ length: Math.ceil(max / 10) }, (_, i) => 10 * i);
+  const tried = triedFactors();
+  const i = tried.findIndex((n, i) => tried[i + 1] > n + 1 && outcomes.get(n) !== outcomes.get(tried[i + 1]));
+  const middle = i < 0 ? undefined : Math.floor((tried[i] + tried[i + 1]) / 2);
+  return [...tenths, max].find((n) => !outcomes.has(n)) ?? middle;
+}
+
+/** Adds the run that is shown to the outcomes. If more than its factor has changed, the strip is empty for now. */
+function updateOutcomes() {
+  const sc = shownScenario();
+  const others = { ...sc, name: undefined, about: undefined, expect: undefined, lock: { ...sc.lock, factor: '' } };
+  const subject = JSON.stringify([others, maxOf(sliders.factor)]);
+  if (subject !== outcomesFor) outcomes.clear();
+  outcomesFor = subject;
+  const status = byId('headline').querySelector('.badge')?.classList[1] ?? '';
+  outcomes.set(Math.round(sliders.factor.read(sc)), status);
+  drawOutcomes();
+}
+
+/** Draws the strip below the slider of the factor, once all its runs are done. */
+function drawOutcomes() {
+  const tried = nextFactor() === undefined ? triedFactors() : [];
   byId('outcomes').replaceChildren();
-  for (const status of outcomes) html(byId('outcomes'), 'i', { class: status });
-  byId('no-grant').hidden = !outcomes.includes('inconclusive');
+  const starts = tried.filter((n, i) => outcomes.get(n) !== outcomes.get(tried[i - 1]));
+  starts.forEach((n, i) => {
+    const positions = (starts[i + 1] ?? maxOf(sliders.factor) + 1) - n;
+    html(byId('outcomes'), 'i', { class: outcomes.get(n) ?? '', style: `flex-grow: ${positions}` });
+  });
+  byId('no-grant').hidden = !byId('outcomes').querySelector('.inconclusive');
 }
 
 /**
@@ -153,9 +203,6 @@ function showControls(scenario) {
   byId('preset-about').textContent = scenario.about ?? '';
 }
 
-/** @type {Element | null} */
-let originalPreset = null; // its button
-
 /** @param {Element | null} chosen */
 function markPreset(chosen) {
   for (const button of byId('presets').children) button.ariaPressed = String(button === chosen);
@@ -187,31 +234,30 @@ function addControls() {
   };
 }
 
-/** @param {typeof presets[number]} preset */
-async function showPreset({ name, variant }) {
+/**
+ * @param {typeof presets[number]} preset
+ * @param {Element} button
+ */
+async function showPreset({ name, variant }, button) {
   /** @type {Scenario} */
   const scenario = JSON.parse(await ask('scenario', name));
   if (variant) {
     for (const [id, n] of Object.entries(variant.set)) sliders[id].write(scenario, n);
     Object.assign(scenario, { name: variant.name, about: variant.about, expect: undefined });
   }
+  wantedPreset = button;
   await show(JSON.stringify(scenario), true);
 }
 
 function showAddress() {
   const linked = new URLSearchParams(`text=${location.hash.slice(1)}`).get('text'); // it never throws
-  originalPreset = linked ? null : byId('presets').firstElementChild;
-  markPreset(originalPreset);
+  wantedPreset = linked ? null : byId('presets').firstElementChild;
   show(linked || firstScenario, true);
 }
 
 for (const preset of presets) {
   const button = html(byId('presets'), 'button', {}, preset.label);
-  button.onclick = () => {
-    originalPreset = button;
-    markPreset(button);
-    showPreset(preset).catch(showProblem);
-  };
+  button.onclick = () => showPreset(preset, button).catch(showProblem);
 }
 addControls();
 showControls(original);

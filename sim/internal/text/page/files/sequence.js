@@ -1,6 +1,6 @@
 // The page of a run without a lock. The diagram itself needs no script.
 import { byId, onKeys } from '../../web/files/dom.js';
-import { parsePosition, revealState, showState } from './state.js';
+import { pageStates, parsePosition, revealState, showState, uncover } from './state.js';
 
 const sequence = byId('sequence');
 const folds = [...sequence.querySelectorAll('details')];
@@ -33,7 +33,7 @@ function chooseNextMark() {
   const next = rows[(rows.findIndex((row) => row.matches('.chosen')) + 1) % rows.length];
   chooseRow(next);
   reveal(next);
-  next?.scrollIntoView({ block: 'nearest' });
+  uncover(next);
 }
 
 /** @param {HTMLElement | undefined} row */
@@ -50,10 +50,15 @@ function stepRows(by) {
   const rows = marked(':not(.heads)');
   const next = rows[Math.max(rows.findIndex((row) => row.matches('.chosen')) + by, 0)];
   chooseRow(next);
-  next?.scrollIntoView({ block: 'nearest' });
+  uncover(next);
 }
 
-for (const row of allRows) row.onclick = () => chooseRow(row);
+for (const row of allRows) {
+  row.onclick = () => {
+    chooseRow(row);
+    uncover(row);
+  };
+}
 byId('previous').onclick = () => stepRows(-1);
 byId('next').onclick = () => stepRows(1);
 onKeys(sequence, { ArrowUp: () => stepRows(-1), ArrowDown: () => stepRows(1) });
@@ -95,7 +100,8 @@ function goTo(position) {
   });
   chooseRow(row);
   const own = row && positionOf(row);
-  if (step ? own?.step !== step : own?.at !== at) showState(position, '', own);
+  revealState();
+  if (step ? own?.step !== step : own?.at !== at) showState(position, '');
   return row;
 }
 
@@ -105,7 +111,8 @@ filter.oninput = () => {
   const words = filter.value.toLowerCase().split(/\s+/).filter(Boolean);
   const matches = new Set(allRows.filter((row) => words.every((word) => has(row, word))));
   const position = parsePosition(filter.value);
-  const found = position && goTo(position);
+  const isBeyondEnd = position && position.step > pageStates.steps;
+  const found = position && !isBeyondEnd ? goTo(position) : undefined;
   if (found) matches.add(found);
   let before;
   for (const row of allRows) {
@@ -119,7 +126,9 @@ filter.oninput = () => {
   for (const fold of folds) fold.open = words.length > 0 || byId('unfold').ariaPressed === 'true';
   sequence.classList.toggle('filtered', words.length > 0);
   byId('matches').hidden = words.length === 0;
-  byId('matches').textContent = `${matches.size} of ${allRows.length} rows match`;
+  const refusal = isBeyondEnd ? ` The run has only ${pageStates.steps} steps.` : '';
+  byId('matches').textContent = `${matches.size} of ${allRows.length} rows match.${refusal}`;
+  uncover(found);
 };
 
 reveal(marked('.fault, .failure')[0]);

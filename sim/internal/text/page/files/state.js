@@ -1,10 +1,11 @@
 // The panel with the state of every machine at the selected step. Go has written its text, as it does for --at.
-import { byId, html } from '../../web/files/dom.js';
+import { byId, html, writeCommand } from '../../web/files/dom.js';
 import { parseDuration } from '../../web/files/plot.js';
 
 /**
  * The Go types of the same names explain the fields.
  * @typedef {{step: number, at: number}} Position
+ * @typedef {Position & {moment: Position, text: string}} State
  * @typedef {{command: string, steps: number, packed: string | null}} States
  */
 
@@ -33,25 +34,38 @@ export function parsePosition(text) {
 }
 
 /** @type {States} */
-const { command: atCommand, packed: packedStates } = JSON.parse(byId('data').textContent).states;
+export const pageStates = JSON.parse(byId('data').textContent).states;
 
-/** Returns the texts that the page has, by positionText. */
+/**
+ * Returns the states that the page has, the earliest first.
+ * @returns {Promise<State[]>}
+ */
 async function unpackStates() {
-  const bytes = Uint8Array.from(atob(packedStates ?? ''), (character) => character.charCodeAt(0));
+  if (!pageStates.packed) return [];
+  const bytes = Uint8Array.from(atob(pageStates.packed), (character) => character.charCodeAt(0));
   const text = new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip'));
-  /** @type {(Position & {text: string})[]} */
-  const list = await new Response(text).json();
-  return new Map(list.map((state) => [positionText(state), state.text]));
+  return new Response(text).json();
 }
 
-const unpackedStates = packedStates ? unpackStates() : undefined;
+const unpackedStates = unpackStates();
+
+/**
+ * Returns the latest state of the page that comes before a position.
+ * @param {Position} position
+ */
+async function stateBefore({ step, at }) {
+  return (await unpackedStates).findLast(({ moment }) => (step ? moment.step < step : moment.at <= at));
+}
+
+/** @param {Position} position */
+const positionName = (position) => (position.step ? 'step ' : '') + positionText(position);
 
 export const statePanel = {
   /**
    * Returns the text of a state, if that is known.
    * @type {(position: Position) => Promise<string | undefined>}
    */
-  find: async (position) => (await unpackedStates)?.get(positionText(position)),
+  find: async (position) => (await unpackedStates).find((s) => positionText(s) === positionText(position))?.text,
   /** Once the reader has opened or closed the panel, a selection no longer opens it. */
   isSetByReader: false,
   /** Counts the calls of showState, so that a slow answer doesn't replace a later one. */
@@ -70,29 +84,35 @@ export function revealState() {
 }
 
 /**
- * Shows the state at a position, and the command that prints it.
+ * Scrolls the page as far as it must to have an element above the panel.
+ * @param {Element | null | undefined} element
+ */
+export function uncover(element) {
+  element?.scrollIntoView({ block: 'nearest' }); // the style sheet gives the page that much scroll padding
+}
+
+/**
+ * Shows the state at a position, or else the nearest earlier one, and the command that prints the exact state.
  * @param {Position} position
  * @param {string} caption what has happened there
- * @param {Position} [earlier] is shown instead if the state at position is not known
  */
-export async function showState(position, caption, earlier) {
+export async function showState(position, caption) {
   const call = ++statePanel.calls;
   const where = positionText(position);
   byId('state').ariaBusy = 'true';
   byId('state-caption').textContent = `${position.step ? `Step ${where}` : `At ${where}`}${caption && ': '}${caption}`;
   const text = await statePanel.find(position);
-  const substitute = text || !earlier ? undefined : await statePanel.find(earlier);
+  const earlier = text ? undefined : await stateBefore(position);
   if (call !== statePanel.calls) return;
 
-  const how = atCommand ? 'run' : 'replay the scenario with';
-  const name = position.step ? `step ${where}` : where;
-  const lack = substitute ? 'Below is an earlier state.' : 'This page doesn\'t have this state.';
-  const exact = substitute ? `For the one at ${name}` : 'To see it';
-  byId('state-note').textContent = text ? `To print this, ${how}` : `${lack} ${exact}, ${how}`;
+  const how = pageStates.command ? 'run' : 'replay the scenario with';
+  const substitute = earlier ? `Below is an earlier state, from ${positionName(earlier)}. ` : '';
+  const lack = `${substitute}This page doesn't have the state at ${positionName(position)}. To see it, ${how}`;
+  byId('state-note').textContent = text ? `To print this, ${how}` : lack;
   byId('state-source').classList.toggle('notice', !text);
   byId('state-source').hidden = false;
-  writeCommand((atCommand || '--at ') + where);
-  writeState(text ?? substitute ?? '');
+  writeCommand(byId('at-command'), (pageStates.command || '--at ') + where);
+  writeState(text ?? earlier?.text ?? '');
   byId('state').ariaBusy = 'false';
 }
 
@@ -103,16 +123,6 @@ export function clearState() {
   byId('state-source').hidden = true;
   byId('state').ariaBusy = 'false';
   writeState('');
-}
-
-/** @param {string} command */
-function writeCommand(command) {
-  const code = byId('at-command');
-  code.replaceChildren();
-  for (const word of command.split(' ')) {
-    if (code.hasChildNodes()) code.append(' ');
-    html(code, 'span', {}, word);
-  }
 }
 
 /**

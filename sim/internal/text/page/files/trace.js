@@ -1,7 +1,7 @@
 // The trace beside the chart. Both show the same chosen line, and the panel of states follows it.
 import { byId, html, onKeys, typed } from '../../web/files/dom.js';
 import { clamp } from '../../web/files/plot.js';
-import { clearState, parsePosition, revealState, showState } from './state.js';
+import { clearState, parsePosition, revealState, showState, uncover } from './state.js';
 import { changes, seconds, select, selectTime, view } from './view.js';
 
 const traceList = byId('trace');
@@ -30,21 +30,25 @@ const isListed = (index) => details.checked || !view.run.lines[index].detail || 
 /** Returns the indices of the lines that the reader has asked for. */
 const matching = () => linesWith(searchedPosition() ? '' : search.value).filter(isListed);
 
+const uncoverChosen = () => uncover(document.getElementById(`line-${view.line}`));
+
 /** Selects the step or the time that the reader has searched for. */
 function goToSearched() {
   const position = searchedPosition();
-  if (!position) return;
   const { lines, states } = view.run;
+  if (!position || position.step > states.steps) return;
   const { step, at } = position;
   const index = lines.findLastIndex((l) => (step ? l.step === step : seconds(l.at) === seconds(at)));
   if (index >= 0) {
     select(index);
   } else if (!step) {
     selectTime(at);
-  } else if (step <= states.steps) {
+  } else {
     revealState();
     showState(position, 'this page leaves its line out');
+    return;
   }
+  uncoverChosen();
 }
 
 /** Says what the list doesn't show of the search's results. */
@@ -85,7 +89,10 @@ function listTrace() {
     html(item, 'span', { class: 'step' }, lines[i].step ? `#${lines[i].step}` : '');
     html(item, 'time', {}, seconds(lines[i].at));
     html(item, 'span', {}, lines[i].text);
-    item.onclick = () => select(i);
+    item.onclick = () => {
+      select(i);
+      uncoverChosen();
+    };
   }
   if (end < indices.length) more(indices[end], `${indices.length - end} later lines`);
   markChosen();
@@ -106,7 +113,7 @@ export function markChosen() {
 
 function showChosenState() {
   const line = view.run.lines[view.line];
-  if (view.time !== undefined) showState({ step: 0, at: view.time }, '', line);
+  if (view.time !== undefined) showState({ step: 0, at: view.time }, '');
   else if (line) showState(line, line.text);
   else clearState();
 }
@@ -120,12 +127,12 @@ export function stepTrace(by) {
 }
 
 /**
- * Is stepTrace, for a key that is pressed in the list. It scrolls the page too.
+ * Is stepTrace, for a key that is pressed in the list or in its search. It scrolls the page too.
  * @param {number} by
  */
 function stepInList(by) {
   stepTrace(by);
-  document.getElementById(`line-${view.line}`)?.scrollIntoView({ block: 'nearest' });
+  uncoverChosen();
 }
 
 details.onchange = listTrace;
@@ -138,7 +145,7 @@ search.oninput = () => {
 search.onkeydown = (event) => {
   if (event.key !== 'Enter') return;
   if (searchedPosition()) goToSearched();
-  else stepTrace(event.shiftKey ? -1 : 1);
+  else stepInList(event.shiftKey ? -1 : 1);
 };
 byId('show-found').onclick = () => {
   searchesText = true;

@@ -10,7 +10,7 @@ import { clamp } from '../../web/files/plot.js';
  * @typedef {{name: string, role: 'client' | 'user' | 'host' | 'server' | 'resource', speed?: string,
  *   offset?: string, clock?: number[][]}} Lane
  * @typedef {{from: number, allowance?: number}} Term
- * @typedef {Span & {lane: number, key: string, exclusive: number, subject?: boolean, inferred?: boolean,
+ * @typedef {Span & {lane: number, key: string, exclusive: number, subject?: boolean, backed?: boolean,
  *   terms?: Term[]}} Lease
  * @typedef {Span & {lane: number, key: string, holder: number, ends: string}} StoredKey
  * @typedef {Span & {lane: number, text: string}} Fault

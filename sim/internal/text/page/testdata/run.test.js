@@ -25,6 +25,10 @@ export default async function (open) {
     }
   }
   await checkLongRun(await open('/long'));
+  await checkEarlierState(await open('/live-migration'));
+  await checkNarrowWindow(open);
+  const mutex = await open('/doc-local-mutex');
+  mutex.check(!mutex.all('.exclusive').some((bar) => bar.checkVisibility()), 'without keys, nothing keeps others out');
   const split = await open('/s29-split-vote-lockstep');
   const headline = split.text('#headline').replace(/^\S+ |\.$/g, '');
   split.check(split.text('#trace [aria-selected]').includes(headline), 'the violation of the headline is selected');
@@ -136,8 +140,51 @@ async function checkLongRun(page) {
   page.check(page.text('#state-text').includes('Clocks:'), 'a long run has the state at its violation');
   page.press('#trace', 'Home');
   await stateIsShown(page);
-  page.check(page.text('#state-text') === '', 'but not far from it');
+  page.check(page.text('#state-text').includes('Clocks:'), 'and some state far from it');
   page.check(/--at \d/.test(page.text('#at-command')), 'where it offers the command');
+}
+
+/**
+ * The main lines of this run are far apart, and hidden retries lie between them.
+ * @param {Page} page
+ */
+async function checkEarlierState(page) {
+  for (const query of ['0.5s', '2.502s', '2.777s', '4.1s', '2', '1000', '2000', '3000']) {
+    page.fill('#search', query);
+    await stateIsShown(page);
+    const [, time, step] = /^At true time (\S+?),? .*?step (\d+)/.exec(page.text('#state-text')) ?? [];
+    const shown = query.endsWith('s') ? parseFloat(time) : Number(step);
+    page.check(shown <= parseFloat(query), `${query} shows a state that is not later`);
+    const isExact = shown === parseFloat(query);
+    page.check(page.text('#state-note').includes('an earlier state') !== isExact, `${query} says which state that is`);
+    page.check(page.text('#at-command') === `replay --at ${query}`, `${query} gets its own command`);
+    if (query === '2.502s') page.check(shown >= 2.1, 'the earlier state is the nearest one');
+  }
+}
+
+/** @param {Open} open */
+async function checkNarrowWindow(open) {
+  /** @type {(page: Page, selector: string) => boolean} */
+  const isInSight = ({ box }, selector) => box(selector).top >= 0 && box(selector).bottom <= box('#state').top + 1;
+
+  const migration = await open('/live-migration', 390);
+  migration.click('#violation');
+  for (const selector of ['#violation', '#chart .valid', '#chart rect.violation']) {
+    migration.check(isInSight(migration, selector), `the panel does not open over ${selector}`);
+  }
+
+  const pause = await open('/doc-pause-30s', 390);
+  pause.one('#search').scrollIntoView({ block: 'nearest' });
+  pause.fill('#search', '55');
+  pause.check(isInSight(pause, '#trace [aria-selected]'), 'the panel does not open over the line that was found');
+  pause.check(isInSight(pause, '#search'), 'and the search stays in sight');
+
+  const slow = await open('/slow-clock', 390);
+  slow.check(slow.all('#close-up .tick.middle').length >= 2, 'the close-up has a scale');
+
+  const named = await open('/long-names', 390);
+  const labels = named.all('#chart .name:has(title) .strong').map((label) => label.textContent);
+  named.check(new Set(labels).size === 2, 'shortened names differ, and have tooltips');
 }
 
 /** @param {Page} page */

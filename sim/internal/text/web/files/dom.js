@@ -51,6 +51,19 @@ export function svg(parent, tag, attributes = {}, text = '') {
 }
 
 /**
+ * Fills an element with a command, in such a way that a line breaks between its words and not after a "--".
+ * @param {Element} code
+ * @param {string} command
+ */
+export function writeCommand(code, command) {
+  code.replaceChildren();
+  for (const word of command.split(' ')) {
+    if (code.hasChildNodes()) code.append(' ');
+    html(code, 'span', word.startsWith('packed:') ? { class: 'packed' } : {}, word);
+  }
+}
+
+/**
  * Calls redraw whenever the width of an element has changed.
  * @param {Element} element
  * @param {() => void} redraw

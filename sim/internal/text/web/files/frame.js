@@ -1,5 +1,5 @@
 // The buttons that every page has.
-import { byId } from './dom.js';
+import { byId, writeCommand } from './dom.js';
 
 /**
  * Uses the browser's storage, which its settings may forbid. The theme then lasts until the page is reloaded.
@@ -22,6 +22,8 @@ byId('theme').onclick = () => {
   style.colorScheme = (style.colorScheme || preferred) === 'dark' ? 'light' : 'dark';
   withStorage((storage) => storage.setItem(themeKey, style.colorScheme));
 };
+
+for (const code of document.querySelectorAll('.command code')) writeCommand(code, code.textContent);
 
 document.addEventListener('click', async ({ target }) => {
   if (!(target instanceof HTMLElement) || !target.matches('.copy') || !target.previousElementSibling) return;

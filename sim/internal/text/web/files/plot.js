@@ -59,6 +59,20 @@ export function fit(text, width) {
 }
 
 /**
+ * Shortens a name to a width. It keeps both ends, because names such as "api-server-1" tend to differ at the end.
+ * @param {string} name
+ * @param {number} width
+ */
+export function fitName(name, width) {
+  const letters = [...name];
+  let shown = name;
+  for (let kept = letters.length - 1; kept > 1 && textWidth(shown) > width; kept--) {
+    shown = `${letters.slice(0, Math.floor(kept / 2)).join('')}…${letters.slice(-Math.ceil(kept / 2)).join('')}`;
+  }
+  return shown;
+}
+
+/**
  * Breaks a label into lines of at most a width. A longer word is shortened.
  * @param {string} text
  * @param {number} width
