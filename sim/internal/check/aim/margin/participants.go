@@ -106,10 +106,15 @@ func (v *env) baselineAmongPeers(c *baselineSpec) *baseline {
 		return nil
 	}
 	_, holder, _ := firstWork(r, v.Work, c.holder)
-	if holder != 0 {
-		r = v.try(v.drawBaseline(c, holder), true)
+	if holder == 0 {
+		return baselineOf(r, v.Work, holder)
 	}
-	return baselineOf(r, v.Work, holder)
+	worst := v.drawBaseline(c, holder)
+	if b := baselineOf(v.try(worst, true), v.Work, holder); b != nil {
+		return b
+	}
+	// With a slow clock the holder loses the election. So it keeps its fast clock until it asks for the lease.
+	return v.withRatesFromGrant(baselineOf(r, v.Work, holder), worst)
 }
 
 // keepServicesReachable keeps the hosts in reach that the holder first calls when it already works. They have not granted
