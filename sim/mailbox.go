@@ -10,48 +10,66 @@ import (
 )
 
 // A Mailbox sends and receives messages of type M between the clients of a run. Use it to test a protocol among peers,
-// such as a leader election or Raft, whose code takes its transport as an interface:
+// such as a leader election or Raft, whose code takes its clock and its transport as arguments. It works under plain
+// "go test", with any entry point of package simtest:
 //
-//	func TestElection(t *testing.T) {
-//		space := sim.Service().Nodes(0, 0).Clients(3, 3).TTL(lease) // three peers, and no Redis server
-//		simtest.Check(t, space, func(p *sim.Process) {
-//			box := sim.OpenMailbox[Message](p, "election")
-//			peer := NewPeer(p.Client(), p.Peers(), p.Clock(), box.Send)
-//			for {
-//				from, msg, err := box.Receive(p.Context())
-//				if err != nil {
-//					return
-//				}
-//				peer.Handle(from, msg)
+//	space := sim.Service().Nodes(0, 0).Clients(3, 3).TTL(lease) // three peers, and no Redis server
+//	simtest.Check(t, space, func(p *sim.Process) {
+//		box := sim.OpenMailbox[Message](p, "election")
+//		disk := sim.Shared(p, "disk of "+p.Client(), NewDisk) // it survives a crash
+//		peer := NewPeer(p.Client(), p.Peers(), p.Clock(), disk, box.Send)
+//		peer.OnElected = func(term context.Context) {
+//			defer p.Critical("leader")() // two leaders at once fail the test
+//			<-term.Done()
+//		}
+//		for {
+//			from, msg, err := box.Receive(p.Context())
+//			if err != nil {
+//				return
 //			}
-//		})
-//	}
+//			peer.Handle(from, msg)
+//		}
+//	})
 //
-// Any goroutine may use a Mailbox. It needs package simtest. Set TTL on the space to your lease or election timeout,
-// because the simulator cannot see those.
+// Start from [Service], because no other space cuts a client off from its peers. Set TTL to your lease or election timeout,
+// because the simulator can't see those. State your rules with [Process.Critical] or [Process.Assert]. If the peers grant each
+// other a lease, also call [Process.Promises], which makes the check for clock drift exact.
+//
+// Any goroutine may use a Mailbox, even while it holds a mutex.
 //
 // # Faults
 //
-// A message travels alone, like a UDP datagram. It can be late, be overtaken or get lost, and its sender never learns of
-// that. simtest.Check aims such faults at each kind of message, and pauses and crashes the sender there. Only [Service]
-// generates partitions between clients.
+// A message travels alone, like a UDP datagram. It can be late, overtaken or lost, and its sender never learns of that.
+//
+// simtest.Check aims faults at each kind of message: it delays the message, loses it, and pauses or crashes the sender.
+// Check also restarts each peer after a hundredth of the TTL, while the leases that the peer has granted still last.
+// simtest.Property has random faults, and needs many more cases for the same bugs. So prefer Check, or pass -rapid.checks=1000.
 //
 // No space duplicates a message by itself. If your transport can, add the rule network.Rule{Twice: true} with [Space.Edit].
 //
-// What happens on arrival depends on the receiver:
+// What happens when a message arrives depends on the receiver:
 //
-//   - If it runs, the message joins its queue, even if it has not opened the mailbox yet. The queue holds 1,024 messages.
-//     Further ones are lost, and the trace says so.
-//   - If it is paused, the message waits. Afterwards, the scenario's seed decides whether the waiting messages or the
-//     overdue timers come first.
-//   - If it is down or has not started, the message is lost. A crash also loses the queue.
-//   - If it has restarted, it gets the message, even if that was sent before the crash.
+//   - If the receiver runs, the message joins its queue, even if it has not opened the mailbox yet. The queue holds 1,024
+//     messages. Further messages are lost, and the trace says so.
+//   - If the receiver is paused, the message waits. After the pause, the scenario's seed decides whether the waiting messages
+//     or the overdue timers come first.
+//   - If the receiver is down or has not started, the message is lost.
+//   - If the receiver has restarted, it gets the message, even if the message was sent before the crash.
+//
+// # Restarts
+//
+// After a crash, the workload starts again from the top, with an empty queue. Keep what your code would write to a disk in
+// [Shared], under a name that includes p.Client(). Since old messages may still arrive, a restarted peer must not reuse its
+// round numbers or request IDs.
 //
 // # Replies
 //
-// To measure a drift margin, Check must know which message has granted a lease. It takes a message as the reply to the last
-// one that its sender has got from its receiver, in the same mailbox. So send a request and its reply through one mailbox.
-// If they have different types, let M be an interface.
+// Without Promises, Check measures the drift margin from outside, so it must know which message has granted a lease. It takes
+// a message from B to A as the reply to the last message that B received from A, in the same mailbox. So send a request and
+// its reply through one mailbox. If they have different types, let M be an interface.
+//
+// A lease that arrives unasked, such as the token of a ring, has no such margin. Check then fails with the warning
+// no-margin. Describe the lease with Promises, or accept the warning with simtest.AllowWarnings.
 type Mailbox[M any] struct {
 	p     *Process
 	name  string
@@ -86,24 +104,25 @@ func (b *Mailbox[M]) inboxOf(program int) chan Envelope[M] {
 	return Shared(b.p, key, func() chan Envelope[M] { return make(chan Envelope[M], mailboxSize) })
 }
 
-// Send sends a message to the client with that name, which is one of p.Peers(). It waits neither for the network nor for the
-// receiver, and the caller may hold a mutex. No fault of the network affects a message to the sender itself.
+// Send sends a message to the client or host with that name, such as one of p.Peers(). It waits neither for the network nor
+// for the receiver. A client may send to itself, and no fault of the network affects that message.
 //
 // The receiver gets a deep copy, so the sender may go on changing msg. As after any encoding, a time.Time in the copy has no
-// monotonic reading. Only errors and unexported pointers are shared. The test fails if msg has a channel or a function, or
-// an unexported slice, map or time.
+// monotonic reading. Only errors and the pointers in unexported fields are not copied, so don't change what those point to.
+// The test fails if msg has a channel or a function, or a slice, map or time in an unexported field.
 //
-// Reports show the fields of msg, or the result of its String method. The first word of that text is the kind of message,
-// which for a struct without such a method is the name of its type. Like a line of p.Logf, the text must be the same each time a
-// scenario runs.
+// Reports show the fields of msg that are not zero, or the result of its String method. The first word of that text is the
+// kind of message, at which Check aims its faults. For a struct, that word is the name of its type. If one type serves for all
+// your messages, give it a String method that begins with the kind. Like a line of p.Logf, the text must be the same each
+// time a scenario runs.
 func (b *Mailbox[M]) Send(to string, msg M) {
 	sent, err := deepcopy.Of(msg)
 	if err != nil {
-		b.p.engine().Misused(fmt.Sprintf("sim.Mailbox %q: the message %v", b.name, err))
+		b.p.engine().Misused(fmt.Sprintf("sim.Mailbox %q: can't copy the message: %v", b.name, err))
 		return
 	}
 	put := func(program int) bool {
-		own, _ := deepcopy.Of(sent) // the message may arrive twice
+		own, _ := deepcopy.Of(sent) // the message may arrive twice. The first copy has shown that this can't fail
 		select {
 		case b.inboxOf(program) <- Envelope[M]{b.p.Client(), own}:
 			return true

@@ -24,11 +24,12 @@ var stageBugs = map[string]struct {
 	ends    func(result, *testing.T, ...string)
 	want    string
 }{
-	"outages":     {durable().Clients(1, 1), countsFailedHeartbeats, nil, result.fails, "Cause: .*could not reach A"},
-	"drills":      {durable(), handsBatchToDrainingPeer, nil, result.fails, "accepted orders are stored.*Cause: .* shut down"},
-	"silences":    {durable(), pollsWithoutTimeout, nil, result.fails, "stuck-call.*went silent"},
-	"clock steps": {sim.Service(), timesRequestByWallClock, nil, result.fails, "latency is not negative.*Cause: .*clock"},
-	"follow-ups":  {durable(), releasesAtShutdown, nil, result.fails, "two-holders.*Cause: .* shut down"},
+	"outages":        {durable().Clients(1, 1), countsFailedHeartbeats, nil, result.fails, "Cause: .*could not reach A"},
+	"drills":         {durable(), handsBatchToDrainingPeer, nil, result.fails, "accepted orders are stored.*Cause: .* shut down"},
+	"silences":       {durable(), pollsWithoutTimeout, nil, result.fails, "stuck-call.*went silent"},
+	"clock steps":    {sim.Service(), timesRequestByWallClock, nil, result.fails, "latency is not negative.*Cause: .*clock"},
+	"follow-ups":     {durable(), releasesAtShutdown, nil, result.fails, "two-holders.*Cause: .* shut down"},
+	"quick restarts": {threePeers().Clients(2, 2), forgetsReadLease, nil, result.fails, "the cache is fresh.*Cause: .*c1 crashed"},
 	"refuter": {
 		sim.Service(), compactsAfterDeadline, []sim.Option{simtest.MinMargin(500 * time.Millisecond)}, result.isRejected, "MinMargin",
 	},
@@ -91,6 +92,46 @@ func handsBatchToDrainingPeer(isBuggy bool) sim.Workload {
 			p.Clock().Sleep(2 * linger)
 		}
 		p.Assert("accepted orders are stored", !isPeerDraining || waiting.Load() == 0, "%d are lost", waiting.Load())
+	}
+}
+
+// forgetsReadLease lets c1 change a value whenever c2 has no lease to cache it. The bug forgets that lease in a crash, which
+// does harm only if c1 is back before the lease ends.
+func forgetsReadLease(isBuggy bool) sim.Workload {
+	type lease struct{ ID, Version int64 }
+	return func(p *sim.Process) {
+		box, clk := sim.OpenMailbox[lease](p, "cache"), p.Clock()
+		version := sim.Shared(p, "version", func() *atomic.Int64 { return new(atomic.Int64) })
+		var cached lease
+		var asked, until time.Time
+		if p.Client() == "c1" && !isBuggy {
+			until = clk.Now().Add(leaseTTL)
+		}
+		ticker := clk.NewTicker(leaseTTL / 8)
+		defer ticker.Stop()
+		for {
+			select {
+			case <-p.Context().Done():
+				return
+			case e := <-box.Chan():
+				if p.Client() == "c1" {
+					until = clk.Now().Add(leaseTTL)
+					box.Send(e.From, lease{e.Message.ID, version.Load()})
+				} else if e.Message.ID == cached.ID {
+					cached, until = e.Message, asked.Add(leaseTTL*9/10)
+				}
+			case <-ticker.Chan():
+				switch isLeased := clk.Now().Before(until); {
+				case p.Client() == "c1" && !isLeased:
+					version.Add(1)
+				case p.Client() == "c2" && isLeased:
+					p.Assert("the cache is fresh", cached.Version == version.Load(), "")
+				case p.Client() == "c2":
+					cached.ID, asked = p.Rand("id", 1<<40), clk.Now()
+					box.Send("c1", lease{ID: cached.ID})
+				}
+			}
+		}
 	}
 }
 

@@ -15,9 +15,8 @@ type Trip struct {
 	IsRefused, IsAside bool
 
 	// IsMail says that the call is a message of sim.Mailbox. It has no connection, and its reply is a call of its own.
-	// Stack is the number of the stack that has sent it, because the simulator records it on a goroutine of its own.
 	IsMail bool
-	Stack  int
+	Mail   Mail
 
 	// LacksCluster says that a standalone Redis has refused a command of Redis Cluster.
 	LacksCluster bool
@@ -57,6 +56,24 @@ type Trip struct {
 	Error  string
 	Failed Instant
 }
+
+// Mail is what became of a message of sim.Mailbox.
+type Mail struct {
+	Stack int   // the number of the stack that called Send. The simulator records the call later, on another goroutine
+	Order int   // the position of its delivery among all of the run, from 1. A delivery has no step of its own
+	Again int64 // the true time at which a duplicate was delivered; 0: none was
+	Loss  Loss
+}
+
+// A Loss says where a message was lost.
+type Loss uint8
+
+const (
+	NotLost Loss = iota // it was delivered, or was still waiting when its receiver crashed or the run ended
+	LostInNetwork
+	ReceiverDown
+	MailboxFull
+)
 
 // A Truth is the result of a SQL statement, read as the answer of a function such as pg_try_advisory_lock or GET_LOCK.
 type Truth uint8

@@ -3,12 +3,12 @@ package bubble
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
 	"time"
 	"unicode"
+	"unicode/utf8"
 
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/base/tape"
@@ -28,6 +28,7 @@ import (
 type postOffice struct {
 	clients    []string
 	links      *network.Network
+	delivered  int                           // how many messages have joined a queue
 	sent       map[[2]int]uint32             // how many messages, by sender and receiver
 	unanswered map[correspondence]*letter    // the last that a program has got, until it replies
 	waiting    map[*cluster.Client][]*letter // that have arrived, and wait for a turn of their receiver
@@ -130,18 +131,20 @@ func (l *letter) send() {
 		delete(office.unanswered, with)
 	}
 	call := history.Call{Name: scenario.CallSend, Key: fault.MailKey(l.To, l.Mailbox, kindOf(l.text)), Text: l.text}
-	call.Trip.IsMail, call.Trip.Stack = true, w.NumberOf(l.stack)
+	call.Trip.IsMail, call.Trip.Mail.Stack = true, w.NumberOf(l.stack)
 	l.call, l.returned = w.Send(l.from.p, l.to, call, l.disturb)
 	if !w.History.Closed { // an aimed pause may have lasted until the end
 		l.transmit()
 	}
 }
 
-// kindOf returns the first word of a message's text.
+// kindOf returns the first word of a message's text. A number is no kind, or each message would be of a new one.
 func kindOf(text string) string {
 	isSeparator := func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) && c != '_' && c != '-' }
 	for word := range strings.FieldsFuncSeq(text, isSeparator) {
-		return word
+		if first, _ := utf8.DecodeRuneInString(word); unicode.IsLetter(first) {
+			return word
+		}
 	}
 	return "message"
 }
@@ -173,6 +176,7 @@ func (l *letter) transmit() {
 	}
 	if delivery.Lost || delivery.Refused || l.own.Drop {
 		carry(history.LostOnWay)
+		l.lose(callinfo.LostInNetwork)
 		return
 	}
 	carry(delivery.At + int64(l.own.Late))
@@ -185,11 +189,21 @@ func (l *letter) transmit() {
 func (l *letter) arrive() {
 	w, waiting := l.d.w, l.d.mail.waiting
 	receiver := w.Current(l.to)
-	if hasStarted := receiver.Slot != receiver.ID || w.Now >= int64(receiver.Conf.Start); receiver.Dead || !hasStarted {
+	hasStarted := receiver.Slot != receiver.ID || w.Now >= int64(receiver.Conf.Start)
+	if receiver.Dead || !hasStarted {
+		l.lose(callinfo.ReceiverDown)
 		return
 	}
-	if waiting[receiver] = append(waiting[receiver], l); len(waiting[receiver]) == 1 {
+	waiting[receiver] = append(waiting[receiver], l)
+	if len(waiting[receiver]) == 1 { // otherwise a turn is pending already
 		l.d.deliverNext(receiver)
+	}
+}
+
+// lose notes why the letter was not delivered.
+func (l *letter) lose(why callinfo.Loss) {
+	if h := &l.d.w.History; !h.Closed {
+		h.Calls[l.call].Trip.Mail.Loss = why
 	}
 }
 
@@ -235,17 +249,26 @@ func (l *letter) deliver(receiver *cluster.Client) {
 	})
 }
 
+// put adds the letter to the queue of its receiver's mailbox.
 func (l *letter) put(receiver *cluster.Client) {
-	w := l.d.w
-	switch {
-	case w.History.Closed:
-	case !l.Put(receiver.Slot):
-		w.Log(receiver, fmt.Sprintf("sim: the mailbox %q is full, so a message from %s is lost", l.Mailbox, l.from.client.Conf.Name))
-	default:
-		l.d.mail.unanswered[correspondence{receiver, l.from.client.ID, l.Mailbox}] = l
-		c := &w.History.Calls[l.call]
-		c.Result, c.Trip.Served = history.Succeeded, cmp.Or(c.Trip.Served, callinfo.Instant{Step: w.History.Len(), At: w.Now})
+	w, office := l.d.w, l.d.mail
+	if w.History.Closed {
+		return
 	}
+	c := &w.History.Calls[l.call]
+	if !l.Put(receiver.Slot) {
+		l.lose(callinfo.MailboxFull)
+		return
+	}
+	office.unanswered[correspondence{receiver, l.from.client.ID, l.Mailbox}] = l
+	if c.Trip.Served.Happened() {
+		c.Trip.Mail.Again = w.Now
+		return
+	}
+	office.delivered++
+	c.Result = history.Succeeded
+	c.Trip.Served = callinfo.Instant{Step: w.History.Len(), At: w.Now}
+	c.Trip.Mail.Order = office.delivered
 }
 
 // AwaitMail implements world.Driver.

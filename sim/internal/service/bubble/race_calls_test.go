@@ -89,6 +89,21 @@ var workloadCalls = map[string]preparedCall{
 	"Call":              alone(func(p *sim.Process) { onFake(p, func() { p.Resource("local").Write(p.Context()) }) }),
 	"Call in a cleanup": alone(func(p *sim.Process) { p.Cleanup(func() { betweenSleepAndWait(func() { onFake(p, func() {}) }) }) }),
 
+	"Peers":    alone(func(p *sim.Process) { p.Peers() }),
+	"Promises": alone(func(p *sim.Process) { p.Promises("k", "c2", p.Clock().Now().Add(time.Second)) }),
+	"Promises in a fake": alone(func(p *sim.Process) {
+		onFake(p, func() { p.Promises("k", "c1", time.Time{}) })
+	}),
+	"OpenMailbox": alone(func(p *sim.Process) { sim.OpenMailbox[int](p, "n") }),
+	"Send":        withMailbox(func(_ *sim.Process, box *sim.Mailbox[int]) { box.Send("c2", 1) }),
+	"Receive":     withMailbox(func(p *sim.Process, box *sim.Mailbox[int]) { box.Receive(p.Context()) }),
+	"Chan":        withMailbox(func(_ *sim.Process, box *sim.Mailbox[int]) { <-box.Chan() }),
+	"Receive that times out": alone(func(p *sim.Process) {
+		ctx, cancel := context.WithTimeout(p.Context(), 700*time.Millisecond)
+		defer cancel()
+		sim.OpenMailbox[int](p, "empty").Receive(ctx)
+	}),
+
 	"new Redis client": alone(func(p *sim.Process) { simredis.Client(p, "A").Incr(p.Context(), "n") }),
 	"Redis command":    withRedis(func(p *sim.Process, c *redis.Client) { c.Incr(p.Context(), "n") }),
 	"Subscribe":        withRedis(func(p *sim.Process, c *redis.Client) { c.Subscribe(p.Context(), "news") }),
@@ -181,6 +196,15 @@ func withRedis(call func(*sim.Process, *redis.Client)) preparedCall {
 		c := simredis.Client(p, "A")
 		c.Ping(p.Context())
 		return func() { call(p, c) }
+	}
+}
+
+// withMailbox makes a call on a mailbox in which a message arrives a little later.
+func withMailbox(call func(*sim.Process, *sim.Mailbox[int])) preparedCall {
+	return func(p *sim.Process) func() {
+		box := sim.OpenMailbox[int](p, "n")
+		time.AfterFunc(1100*time.Millisecond, func() { box.Send(p.Client(), 1) })
+		return func() { call(p, box) }
 	}
 }
 

@@ -117,9 +117,11 @@ func TestNoFalseRaceInFailure(t *testing.T) {
 }
 
 func TestEachMethodIsTriedForFalseRaces(t *testing.T) {
-	for method := range reflect.TypeFor[*sim.Process]().Methods() {
-		if workloadCalls[method.Name] == nil && failingCalls[method.Name] == nil {
-			t.Errorf("add Process.%s to workloadCalls", method.Name)
+	for _, receiver := range []reflect.Type{reflect.TypeFor[*sim.Process](), reflect.TypeFor[*sim.Mailbox[int]]()} {
+		for method := range receiver.Methods() {
+			if workloadCalls[method.Name] == nil && failingCalls[method.Name] == nil {
+				t.Errorf("add %s of %v to workloadCalls", method.Name, receiver)
+			}
 		}
 	}
 }

@@ -35,6 +35,7 @@ type socket struct {
 	calls       *storeCalls        // if it was dialled to a store
 	carriesHTTP bool               // its requests are announced, so its writes are no calls
 	sends       int                // writes that were calls
+	unread      []int              // the numbers in the history of those that the other end has not read
 	answered    func(reply string) // of the last of them, until data is read
 	calledAs    int                // how many calls the history had with its last one; 0: it has made none
 	handled     *request           // the last one whose handler has returned
@@ -184,6 +185,7 @@ func (s *socket) read(b []byte, peek bool) (int, error) {
 	}
 	if r, ok := s.kernel.Received.(*request); ok && r.Call >= 0 {
 		s.d.noteServed(r.Call)
+		s.noteEarlierWrites(r.Call)
 	}
 	if s.calls != nil {
 		s.calls.read()
@@ -193,6 +195,16 @@ func (s *socket) read(b []byte, peek bool) (int, error) {
 		answered(tcp.Describe(b[:n]))
 	}
 	return n, err
+}
+
+// noteEarlierWrites notes that the writes before the nth call of the history have been read too. One read may return the
+// data of several writes, and the kernel names only the last.
+func (s *socket) noteEarlierWrites(n int) {
+	writer := s.peers.dialled[s.kernel.Remote]
+	for writer != nil && len(writer.unread) > 0 && writer.unread[0] <= n {
+		s.d.noteServed(writer.unread[0])
+		writer.unread = writer.unread[1:]
+	}
 }
 
 // Write implements net.Conn.
@@ -220,6 +232,7 @@ func (s *socket) Write(b []byte) (int, error) {
 		s.sends++
 		call := history.Call{Name: scenario.CallSend, Key: k.Address, Text: tcp.Describe(b), Nth: s.sends}
 		s.answered = s.request(context.Background(), call, "")
+		s.unread = append(s.unread, s.calledAs-1)
 	}
 	return s.send(b)
 }

@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/sim/internal/base/prose"
+	"driftlock/sim/internal/outcome/timeline"
+	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/history"
 	"driftlock/sim/scenario"
 )
 
@@ -15,16 +17,25 @@ type foldedCalls []foldedCall
 
 // A foldedCall is a client's command, and the servers that have given it one reply.
 type foldedCall struct {
-	client, name, reply string
-	servers             []string
-	isMail              bool // so it has no reply
+	client   string
+	text     string // the name of the command, with its reply
+	servers  []string
+	isOneWay bool
 }
 
-func (list *foldedCalls) add(client, name, reply, server string, isMail bool) {
-	i := slices.IndexFunc(*list, func(c foldedCall) bool { return c.client == client && c.name == name && c.reply == reply })
+// add adds a call. Its request is nil if the call sends no message.
+func (list *foldedCalls) add(client, server string, call *history.Call, r *timeline.Request) {
+	text, isOneWay := event.NameOf(call), r != nil && r.IsOneWay
+	switch {
+	case !isOneWay:
+		text += " → " + cmp.Or(call.Reply, "no reply")
+	case !r.Served.Happened():
+		text += ", " + r.Fate()
+	}
+	i := slices.IndexFunc(*list, func(c foldedCall) bool { return c.client == client && c.text == text })
 	if i < 0 {
 		i = len(*list)
-		*list = append(*list, foldedCall{client: client, name: name, reply: reply, isMail: isMail})
+		*list = append(*list, foldedCall{client: client, text: text, isOneWay: isOneWay})
 	}
 	(*list)[i].servers = append((*list)[i].servers, server)
 }
@@ -34,20 +45,23 @@ func (list *foldedCalls) add(client, name, reply, server string, isMail bool) {
 func (list foldedCalls) summary(requests int) string {
 	const longestList = 120
 	var texts, clients, servers []string
+	noun, ending := "message", "delivered or lost as before"
 	for _, c := range list {
-		reply := prose.If(!c.isMail, " → "+cmp.Or(c.reply, "no reply"))
-		texts = append(texts, fmt.Sprintf("%s to %s: %s%s", c.client, distinctNames(c.servers), c.name, reply))
+		texts = append(texts, fmt.Sprintf("%s to %s: %s", c.client, distinctNames(c.servers), c.text))
 		clients = append(clients, c.client)
 		servers = append(servers, c.servers...)
+		if !c.isOneWay {
+			noun, ending = "request", "with the same replies as before"
+		}
 	}
-	count := fmt.Sprint(requests, " repeated request")
+	count := fmt.Sprint(requests, " repeated ", noun)
 	if requests > 1 {
 		count += "s"
 	}
 	if text := strings.Join(texts, "; "); len(text) <= longestList {
 		return fmt.Sprintf("(%s: %s)", count, text)
 	}
-	return fmt.Sprintf("(%s of %s to %s, with the same replies as before)", count, distinctNames(clients), distinctNames(servers))
+	return fmt.Sprintf("(%s of %s to %s, %s)", count, distinctNames(clients), distinctNames(servers), ending)
 }
 
 func distinctNames(names []string) string {
