@@ -78,7 +78,7 @@ func (c *bootClock) Now() time.Time {
 	if bubbled(now) {
 		return now
 	}
-	if m := simhook.CurrentMachine(); m != nil {
+	if m := simhook.Sim.CurrentMachine(); m != nil {
 		return now.Add(m.Suspended())
 	}
 	if awake := int64(now.Sub(c.began)); awake-c.asked.Load() >= int64(askAgain) {
@@ -98,7 +98,7 @@ func (c *bootClock) AheadOfPackageTime() time.Duration {
 	if bubbled(time.Now()) {
 		return 0
 	}
-	if m := simhook.CurrentMachine(); m != nil {
+	if m := simhook.Sim.CurrentMachine(); m != nil {
 		return m.Suspended()
 	}
 	c.Now() // updates slept
@@ -119,7 +119,7 @@ func (c *bootClock) AfterFunc(d time.Duration, f func()) clockwork.Timer {
 	if bubbled(time.Now()) {
 		return c.Clock.AfterFunc(d, f)
 	}
-	if m := simhook.CurrentMachine(); m != nil {
+	if m := simhook.Sim.CurrentMachine(); m != nil {
 		return simulatedTimer{c.Clock.AfterFunc(m.Awake(d), f), m}
 	}
 	t := &bootTimer{clock: c, f: f}

@@ -5,20 +5,24 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/lock/batchsize"
 	"driftlock/internal/lock/simhook"
-	"driftlock/internal/lock/tokenhook"
+	"driftlock/internal/lock/transport"
 
 	"github.com/jonboulle/clockwork"
 )
 
-func init() {
-	tokenhook.ClockOf = func(t tokenhook.Token) clockwork.Clock { return t.(Token).clock() }
-	tokenhook.DeadlineOf = func(t tokenhook.Token) time.Time { return t.(Token).deadline() }
-	tokenhook.FirstLives = firstLivesOf
-}
+// What the lock tells the simulator, and asks of it. docs/dev/design.md lists all places where a simulation differs.
 
-// firstLivesOf implements tokenhook.FirstLives.
-func firstLivesOf(token tokenhook.Token) (runIDs []string, hasDefaultWait bool) {
+func init() { simhook.Lock = tokenView{} }
+
+// tokenView implements simhook.Tokens.
+type tokenView struct{}
+
+func (tokenView) ClockOf(t simhook.Token) clockwork.Clock { return t.(Token).clock() }
+func (tokenView) DeadlineOf(t simhook.Token) time.Time    { return t.(Token).deadline() }
+
+func (tokenView) FirstLives(token simhook.Token) (runIDs []string, hasDefaultWait bool) {
 	s := token.(Token).state
 	if s == nil {
 		return nil, false
@@ -37,44 +41,64 @@ func firstLivesOf(token tokenhook.Token) (runIDs []string, hasDefaultWait bool) 
 	return runIDs, true
 }
 
-// noteOwner tells the simulator the owner value of an attempt.
-func (l *core) noteOwner(owner string) {
-	switch {
-	case !l.overRedis:
-	case l.process != nil:
-		l.process.NoteOwner(owner, l.n)
-	case simhook.NoteOwner != nil:
-		simhook.NoteOwner(owner, l.n)
+// transportConfig returns what the production transport may do on a clock.
+func transportConfig(c clockwork.Clock) transport.Config {
+	if simhook.IsSimulated(c) {
+		// The simulator decides who runs, and knows only the goroutines that its clock starts. Its coroutine driver has
+		// batches of a fixed size, and both drivers must make the same run.
+		return transport.Config{RedisBatches: batchsize.Fixed, OtherBatches: batchsize.Fixed}
+	}
+	_, isFake := c.(*clockwork.FakeClock)
+	_, isScheduler := c.(clock.Starter) // it may not show real time either
+	return transport.Config{
+		Subscribes:       true,
+		Probes:           true,
+		RedisBatches:     batchsize.ForRedis,
+		OtherBatches:     batchsize.ForNode,
+		Yields:           true,
+		ChecksStarvation: !isFake && !isScheduler,
 	}
 }
 
 // runOn tells a new lock its simulated process, if the carrier is one. The default clock then follows that process.
 // The clock in turn leads to the scenario, which may ask for the least outage budget.
 func (l *core) runOn(carrier any) {
-	l.process, _ = carrier.(tokenhook.Process)
+	l.process, _ = carrier.(simhook.Process)
 	if l.process != nil && l.clock == clock.Boottime() {
 		l.clock = l.process.DefaultClock()
 	}
-	l.leastOutage = tokenhook.LacksOutageBudget(l.clock)
+	l.leastOutage = simhook.Sim.LacksOutageBudget(l.clock)
+}
+
+// simulatedProcess returns the process that follows the lock's calls, or nil. That is the one on which the lock was built.
+// If that is not known, a lock over Redis servers takes that of its caller.
+func (l *core) simulatedProcess() simhook.Process {
+	if l.process == nil && l.overRedis {
+		return simhook.Sim.CurrentProcess()
+	}
+	return l.process
+}
+
+// locker returns what executes a call for key: the simulator's witness of the lock, or else the lock itself.
+func (l *front) locker(key string) Locker {
+	if p := l.simulatedProcess(); p != nil {
+		if witness, ok := p.Witness(&l.core, l.n, l.db, key).(Locker); ok {
+			return witness
+		}
+	}
+	return &l.core
+}
+
+// noteOwner tells the simulator the owner value of an attempt.
+func (l *core) noteOwner(owner string) {
+	if p := l.simulatedProcess(); p != nil && l.overRedis {
+		p.NoteOwner(owner, l.n)
+	}
 }
 
 // noteToken tells the simulator of the token that an acquire returns, unless that is the zero Token.
 func (l *front) noteToken(ctx context.Context, key string, token Token) {
-	if tokenhook.Granted != nil && token.state != nil {
-		tokenhook.Granted(ctx, key, token, l.transport)
+	if token.state != nil {
+		simhook.Sim.NoteToken(ctx, key, token, l.transport)
 	}
-}
-
-func (l *front) locker(key string) Locker {
-	var witness any
-	switch {
-	case l.process != nil:
-		witness = l.process.Witness(&l.core, l.n, l.db, key)
-	case l.overRedis && simhook.Witness != nil:
-		witness = simhook.Witness(&l.core, l.n, l.db, key)
-	}
-	if locker, ok := witness.(Locker); ok {
-		return locker
-	}
-	return &l.core
 }

@@ -27,7 +27,7 @@ var spare sync.Pool // of *Alarm
 // timers shared: those of a synctest bubble work only inside it, and a test may count or order those of its clock.
 // A bubble shows in a time without a monotonic reading, or in a simulated machine.
 func InRealTime(c clockwork.Clock, now time.Time) bool {
-	return c == clock.Boottime() && now != now.Round(0) && simhook.CurrentMachine() == nil
+	return c == clock.Boottime() && now != now.Round(0) && simhook.Sim.CurrentMachine() == nil
 }
 
 // New returns an alarm whose timer is not set. Now is a reading of c.

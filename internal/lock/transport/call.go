@@ -13,8 +13,6 @@ import (
 	"driftlock/internal/lock/batchsize"
 	"driftlock/internal/lock/broadcast"
 	"driftlock/internal/lock/store"
-
-	"github.com/jonboulle/clockwork"
 )
 
 // A call is one broadcast. It lives until every node has replied, which may be long after
@@ -161,9 +159,7 @@ func (c *call) grantOvertime() (time.Duration, error) {
 			wait.Silence = min(wait.Silence, c.workerAt(i).checkSilence(now, c.timeout))
 		}
 	}
-	_, fake := t.clock.(*clockwork.FakeClock)
-	_, scheduled := t.clock.(clock.Starter) // it may not show real time either
-	excusable := wait.Silence >= c.timeout && c.excuses < maxExcuses && !fake && !scheduled
+	excusable := t.config.ChecksStarvation && wait.Silence >= c.timeout && c.excuses < maxExcuses
 	if excusable && starved(c.timeout) {
 		c.excuses++
 		wait.Silence = 0

@@ -17,4 +17,6 @@
 //
 // An idle lock therefore has no goroutine. A node that hangs holds up one goroutine for each lane, whatever the number
 // of callers.
+//
+// The transport runs in the simulator as it is. What it must not do there is switched off by its [Config].
 package transport

@@ -18,7 +18,7 @@ type route struct {
 	index     int
 	nodes     int // of the transport
 	node      store.Node
-	redis     RedisServer // node, if it is one
+	redis     RedisServer // node, if it is one and Config.Probes is set
 	cluster   ShardMap    // nil unless node is a Redis Cluster
 	runID     *runIDCheck
 	main      *worker // in a cluster: for keys whose shard is not known
@@ -38,7 +38,7 @@ type pin struct {
 
 func newRoute(t *Transport, index, nodes int, node store.Node) *route {
 	r := &route{transport: t, index: index, nodes: nodes, node: node}
-	if n, ok := node.(RedisServer); ok && !t.Simulated() { // probes and reloads take goroutines and real time
+	if n, ok := node.(RedisServer); ok && t.config.Probes {
 		r.redis, r.cluster = n, n.Shards()
 	}
 	r.main = r.addWorker()
@@ -52,13 +52,10 @@ func (r *route) addWorker() *worker {
 }
 
 func (r *route) batchLimits() batchsize.Limits {
-	switch {
-	case r.transport.Simulated(): // as the simulator's other driver, which has zero Lanes
-		return batchsize.Fixed
-	case r.redis != nil:
-		return batchsize.ForRedis
+	if r.redis != nil {
+		return r.transport.config.RedisBatches
 	}
-	return batchsize.ForNode
+	return r.transport.config.OtherBatches
 }
 
 // workers returns the main workers, and the side lanes that are busy.

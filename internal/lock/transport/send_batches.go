@@ -159,7 +159,7 @@ func (w *worker) settleAndTake(s *sender) []*store.Request {
 		}
 		s.replies = s.replies[:0]
 	}
-	if !t.Simulated() && w == w.group.main && w.lane.backlog.len == 0 { // a simulation decides by itself who runs
+	if t.config.Yields && w == w.group.main && w.lane.backlog.len == 0 {
 		w.mu.Unlock()
 		gather()
 		w.mu.Lock()

@@ -36,15 +36,15 @@ func (t *Transport) Listen(key string, released func()) (stop func()) {
 	return t.Subscribe(key, broadcast.SkipPleas(released), func() {})
 }
 
-// Subscribe implements subscriber. In a simulation it does not listen, because that takes goroutines.
+// Subscribe implements subscriber.
 //
 // Of the nodes' first confirmations, it reports only the one that completes a quorum. Every holder has its key on one of
 // those nodes, so a single extra attempt is enough.
 func (t *Transport) Subscribe(key string, heard func(string), subscribed func()) (stop func()) {
-	var stops []func()
-	if t.Simulated() {
+	if !t.config.Subscribes {
 		return func() {}
 	}
+	var stops []func()
 	var missing atomic.Int64
 	missing.Store(int64(min(t.subscribers(), len(t.routes)/2+1)))
 	for _, r := range t.routes {

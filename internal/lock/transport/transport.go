@@ -13,7 +13,6 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/lock/batchsize"
 	"driftlock/internal/lock/broadcast"
-	"driftlock/internal/lock/simhook"
 	"driftlock/internal/lock/store"
 
 	"github.com/jonboulle/clockwork"
@@ -24,6 +23,7 @@ const ClosePatience = time.Second
 
 // A Transport is the redlock.Transport of production.
 type Transport struct {
+	config Config
 	clock  clockwork.Clock
 	origin time.Time // lanes count the time from here
 	routes []*route
@@ -47,8 +47,8 @@ type transportState struct {
 //
 // After Close, broadcasts yield ErrClosed. Close waits up to a second until the requests that were accepted have been
 // answered, and names the nodes that did not answer. Releases that a node has not confirmed by then are not sent again.
-func New[N store.Node](nodes []N, c clockwork.Clock) *Transport {
-	t := &Transport{clock: c, origin: c.Now(), transportState: new(transportState)}
+func New[N store.Node](nodes []N, c clockwork.Clock, config Config) *Transport {
+	t := &Transport{config: config, clock: c, origin: c.Now(), transportState: new(transportState)}
 	t.open, t.endProbes = context.WithCancel(context.Background())
 	for i, n := range nodes {
 		t.routes = append(t.routes, newRoute(t, i, len(nodes), n))
@@ -70,11 +70,9 @@ func (t *Transport) EnableSideLanes() { t.hasSideLanes.Store(true) }
 // LimitBatches changes the limits of a transport that has not been used. Tests overload a lock with it.
 func (t *Transport) LimitBatches(forRedis, forOthers batchsize.Limits) {
 	for _, r := range t.routes {
-		limits := forOthers
-		if r.redis != nil {
-			limits = forRedis
-		}
-		r.main.size = batchsize.New(limits)
+		config := &r.transport.config // t may be a copy from Reporting
+		config.RedisBatches, config.OtherBatches = forRedis, forOthers
+		r.main.size = batchsize.New(r.batchLimits())
 		r.main.applySize()
 	}
 }
@@ -94,12 +92,6 @@ func (t *Transport) NodeName(i int) string {
 }
 
 func (t *Transport) now() time.Duration { return t.clock.Since(t.origin) }
-
-// Simulated reports whether the clock belongs to package sim/internal/service/bubble, which runs this transport too.
-func (t *Transport) Simulated() bool {
-	_, is := t.clock.(simhook.Simulated)
-	return is
-}
 
 // Broadcast implements Transport.
 func (t *Transport) Broadcast(ctx context.Context, req store.Request, timeout time.Duration) iter.Seq[store.Reply] {

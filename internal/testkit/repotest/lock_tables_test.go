@@ -121,12 +121,18 @@ func TestDesignListsWhereTheLockDiffers(t *testing.T) {
 }
 
 // tellers are the names by which code can tell a simulation, or a test.
-var tellers = []string{"simhook", "tokenhook", "Simulated", "bubbled", "InRealTime", "Testing"}
+var tellers = []string{"simhook", "bubbled", "InRealTime", "FakeClock", "Testing"}
 
 // tellsASimulation reports whether a function or variable uses one of tellers.
 func tellsASimulation(code ast.Node) bool {
-	if _, isType := code.(*ast.TypeSpec); isType {
+	switch declared := code.(type) {
+	case *ast.TypeSpec:
 		return false
+	case *ast.FuncDecl:
+		if declared.Body == nil {
+			return false
+		}
+		code = declared.Body
 	}
 	for node := range ast.Preorder(code) {
 		if name, ok := node.(*ast.Ident); ok && slices.Contains(tellers, name.Name) {

@@ -1,30 +1,14 @@
 package world
 
 import (
-	"driftlock/internal/lock/tokenhook"
-	"driftlock/redlock"
-	"driftlock/sim/internal/run/flawed"
-	"driftlock/sim/scenario"
 	"fmt"
 	"strconv"
 	"time"
 
-	"github.com/jonboulle/clockwork"
+	"driftlock/redlock"
+	"driftlock/sim/internal/run/flawed"
+	"driftlock/sim/scenario"
 )
-
-func init() { tokenhook.LacksOutageBudget = lacksOutageBudget }
-
-// lacksOutageBudget implements tokenhook.LacksOutageBudget. It also covers the locks that code builds itself, so that
-// an outage in a saved failure still outlasts their budget.
-func lacksOutageBudget(lockClock clockwork.Clock) bool {
-	base, _ := onBaseClock(lockClock, time.Time{})
-	for _, c := range []clockwork.Clock{base, tokenhook.CurrentClock()} {
-		if part, ok := c.(worldPart); ok {
-			return part.World().Scenario.Lock.Retry.Outage == 0
-		}
-	}
-	return false
-}
 
 // Lock is documented in package sim.
 func (p *Process) Lock(opts ...redlock.Option) redlock.Locker {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/lock/tokenhook"
+	"driftlock/internal/lock/simhook"
 	"driftlock/redlock"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/scenario"
@@ -17,7 +17,7 @@ import (
 
 // onBaseClock returns the clock below all layers of clock.Drifting, and what it shows when c first shows t.
 func onBaseClock(c clockwork.Clock, t time.Time) (clockwork.Clock, time.Time) {
-	if derived, is := c.(tokenhook.Derived); is {
+	if derived, is := c.(simhook.Derived); is {
 		return onBaseClock(derived.OnBase(t))
 	}
 	return c, t
@@ -40,11 +40,11 @@ func isReal(c clockwork.Clock) bool {
 
 // hasForeignClock reports whether a token has a deadline on such a clock.
 func hasForeignClock(t redlock.Token) bool {
-	lockClock := tokenhook.ClockOf(t)
+	lockClock := simhook.Lock.ClockOf(t)
 	if !isForeign(lockClock) { // the usual case, which needs no look at the token
 		return false
 	}
-	deadline := tokenhook.DeadlineOf(t)
+	deadline := simhook.Lock.DeadlineOf(t)
 	if deadline.IsZero() {
 		return false
 	}
@@ -54,7 +54,7 @@ func hasForeignClock(t redlock.Token) bool {
 
 // ownClock returns how the clock of a token with some TTL differs from the clocks of its machine.
 func ownClock(t redlock.Token, ttl time.Duration) (_ history.TokenClock, differs bool) {
-	lockClock, deadline := tokenhook.ClockOf(t), tokenhook.DeadlineOf(t)
+	lockClock, deadline := simhook.Lock.ClockOf(t), simhook.Lock.DeadlineOf(t)
 	if _, isSimulated := lockClock.(worldPart); isSimulated || deadline.IsZero() {
 		return history.TokenClock{}, false
 	}
@@ -66,7 +66,7 @@ func ownClock(t redlock.Token, ttl time.Duration) (_ history.TokenClock, differs
 
 // deadline returns what the client's clock shows at the deadline of a token.
 func (p *Process) deadline(t redlock.Token) int64 {
-	lockClock, deadline := tokenhook.ClockOf(t), tokenhook.DeadlineOf(t)
+	lockClock, deadline := simhook.Lock.ClockOf(t), simhook.Lock.DeadlineOf(t)
 	if !deadline.IsZero() {
 		lockClock, deadline = onBaseClock(lockClock, deadline)
 	}

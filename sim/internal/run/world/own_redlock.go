@@ -2,7 +2,7 @@ package world
 
 import (
 	"driftlock/clock"
-	"driftlock/internal/lock/tokenhook"
+	"driftlock/internal/lock/simhook"
 	"driftlock/redlock"
 
 	"github.com/jonboulle/clockwork"
@@ -12,12 +12,12 @@ import (
 // witness, so that a test which forgets either still checks the lock.
 type LockBuilder struct{ p *Process }
 
-var _ tokenhook.Process = LockBuilder{}
+var _ simhook.Process = LockBuilder{}
 
 // LockBuilder returns the process as a lock sees it.
 func (p *Process) LockBuilder() LockBuilder { return LockBuilder{p} }
 
-// DefaultClock implements tokenhook.Process. On a machine, the clock of production follows the scenario by itself.
+// DefaultClock implements simhook.Process. On a machine, the clock of production follows the scenario by itself.
 func (b LockBuilder) DefaultClock() clockwork.Clock {
 	if b.p.w.onMachines() {
 		return clock.Boottime()
@@ -25,7 +25,7 @@ func (b LockBuilder) DefaultClock() clockwork.Clock {
 	return b.p.Clock()
 }
 
-// Witness implements tokenhook.Process. It returns nil if the lock cannot be judged, or if a witness of the test's own may
+// Witness implements simhook.Process. It returns nil if the lock cannot be judged, or if a witness of the test's own may
 // wrap this very lock. A history knows keys by their names, so of those with one name it follows the first database.
 func (b LockBuilder) Witness(lock any, servers, db int, key string) any {
 	if !b.isQuorumJudged(servers) || b.p.hasWitness.Load() || b.p.w.firstDatabase(key, db) != db {
@@ -34,13 +34,19 @@ func (b LockBuilder) Witness(lock any, servers, db int, key string) any {
 	return &witness{inner: lock.(redlock.Locker), p: b.p, isOwn: true, recognised: true}
 }
 
-// NoteOwner implements tokenhook.Process. That includes a lock behind a witness, which may share its key with a
+// NoteOwner implements simhook.Process. That includes a lock behind a witness, which may share its key with a
 // recognised one.
 func (b LockBuilder) NoteOwner(owner string, servers int) {
 	if b.isQuorumJudged(servers) {
 		b.p.w.rules.RedlockOwners.Store(owner, true)
 	}
 }
+
+// Servers implements simhook.Process.
+func (b LockBuilder) Servers() simhook.Servers { return b.p.w }
+
+// World implements worldPart.
+func (b LockBuilder) World() *World { return b.p.w }
 
 // isQuorumJudged reports whether a lock uses all servers, among which the verdict counts a quorum.
 func (b LockBuilder) isQuorumJudged(servers int) bool { return servers == len(b.p.w.Scenario.Nodes) }
@@ -50,9 +56,6 @@ type ownTransport struct {
 	driverTransport
 	LockBuilder
 }
-
-// World implements worldPart.
-func (t ownTransport) World() *World { return t.p.w }
 
 // firstDatabase returns the database in which a key was first locked, which may be this one.
 func (w *World) firstDatabase(key string, db int) int {

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"os/user"
 
-	"driftlock/internal/lock/simhook"
 	"driftlock/internal/overlay/hooks"
 	"driftlock/sim/internal/run/simerr"
 )
@@ -32,10 +31,4 @@ func init() {
 	}
 	// Database drivers ask for the user. The first call needs cgo, which a machine lacks. Later calls read its cached result.
 	user.Current()
-	simhook.CurrentMachine = func() simhook.Machine {
-		if m := Current(); m != nil {
-			return m
-		}
-		return nil
-	}
 }
