@@ -1,7 +1,7 @@
 // Package store has the contract between a lock and its servers, for the packages that redlock itself imports, and for the
 // simulator. Users know these types by their names in package redlock, which documents them.
 //
-// Request and Reply are aliases of struct literals, both here and there. So they are the same types, go doc shows their
+// Request, Reply and Life are aliases of struct literals, both here and there. So they are the same types, go doc shows their
 // fields to users, and the compiler refuses a change to only one of the two.
 package store
 
@@ -34,10 +34,21 @@ type Request = struct {
 	Fence uint64
 	Wake  bool
 	Plea  string
-
-	Lives      LifeObserver // acquire: who wants to know Reply.Life; nil: nobody
-	HidesRedis *atomic.Bool // acquire: the lock's flag, if Fence was not taken from the date; see demandDate
+	Extra Extra `json:"-"`
 }
+
+// Extra is what a lock tells its own lanes and the Redis driver about an acquire. It means nothing in another process, so
+// it encodes as nothing. A user's transport can then send a whole Request with package gob or json.
+type Extra struct {
+	Lives      LifeObserver // who wants to know Reply.Life; nil: nobody
+	HidesRedis *atomic.Bool // the lock's flag, if Fence was not taken from the date; see demandDate in package redisnode
+}
+
+// GobEncode implements gob.GobEncoder.
+func (Extra) GobEncode() ([]byte, error) { return nil, nil }
+
+// GobDecode implements gob.GobDecoder.
+func (*Extra) GobDecode([]byte) error { return nil }
 
 // Status is a node's answer. Yes and no are not enough, because it matters whether a key is
 // gone, another client's, or our own.
@@ -67,13 +78,12 @@ func word(n int, words ...string) string {
 
 // A Reply is a redlock.Reply.
 type Reply = struct {
-	Node   int
-	Status Status
-	Fence  uint64
-	Err    error
-
-	Life      *Life // of the server that has executed an acquire; nil: not known
-	Listeners uint8 // how many subscribers a release has woken, up to 255
+	Node      int
+	Status    Status
+	Fence     uint64
+	Err       error
+	Life      *Life
+	Listeners uint8
 }
 
 // A Node is a redlock.Node.
@@ -116,13 +126,13 @@ func Enough(n, answered int, heard, stuck uint64) bool {
 	return heard == all || answered >= n/2+1 && heard|stuck == all
 }
 
-// A Life is the time from one start of a server to the next. See redlock.WithRestartWait.
-type Life struct {
-	ID        string        // differs after each start
-	Shard     string        // which of the node's servers it is, if the node has several
-	Uptime    time.Duration // the server has run for at least this long
-	IsRestart bool          // it has run before, or must be treated so
-	IsDurable bool          // its start has cost it no key, because it syncs each write or has been a replica since
+// A Life is a redlock.Life.
+type Life = struct {
+	ID        string
+	Shard     string
+	Uptime    time.Duration
+	IsRestart bool
+	IsDurable bool
 }
 
 // A LifeObserver learns in which life a node has answered.

@@ -389,8 +389,8 @@ func (l *Lane) answer(now time.Duration, it item, r store.Reply) {
 			r.Status = store.Gone
 		}
 	case r.Err == nil:
-		if it.req.Lives != nil {
-			it.req.Lives.NoteLife(l.Node, r.Life)
+		if it.req.Extra.Lives != nil {
+			it.req.Extra.Lives.NoteLife(l.Node, r.Life)
 		}
 		l.recordCoverage(it, r.Status)
 		l.confirm(it, r.Status)

@@ -10,10 +10,10 @@ import (
 // demandDate is how a Redis node treats a token that was not taken from the date, because a wrapper has hidden the node
 // from its lock. It tells the lock, and calls the token too low. The call then releases the key, and asks again at once.
 func demandDate(req *store.Request, reply *store.Reply) {
-	if req.HidesRedis == nil || DateForTokens().IsZero() {
+	if req.Extra.HidesRedis == nil || DateForTokens().IsZero() {
 		return
 	}
-	req.HidesRedis.Store(true)
+	req.Extra.HidesRedis.Store(true)
 	if reply.Status == store.Done {
 		reply.Status = store.Gone
 	}
