@@ -5,7 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
-	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -14,18 +14,7 @@ import (
 	"testing"
 )
 
-// privateState returns the names in backquotes that match a pattern, from that section of CONTRIBUTING.md.
-func privateState(t *testing.T, pattern string) (names []string) {
-	_, section, _ := strings.Cut(readText(t, "CONTRIBUTING.md"), "## Private state of Go and dependencies\n")
-	section, _, _ = strings.Cut(section, "\n#")
-	for _, match := range regexp.MustCompile("`("+pattern+")`").FindAllStringSubmatch(section, -1) {
-		names = append(names, match[1])
-	}
-	if len(names) == 0 {
-		t.Fatalf("the section on private state in CONTRIBUTING.md has no name like %s", pattern)
-	}
-	return names
-}
+const privateStateHeading = "Private state of Go and dependencies"
 
 // goFiles returns the Go files of all modules, with their tests.
 func goFiles(t *testing.T) (files []string) {
@@ -45,22 +34,30 @@ func goFiles(t *testing.T) (files []string) {
 }
 
 func TestUnsafeCodeIsListed(t *testing.T) {
-	listed := privateState(t, `[\w/]+\.go`)
+	listed := placesListed(t, "CONTRIBUTING.md", privateStateHeading)
+	missing := slices.Clone(listed)
 	for _, file := range goFiles(t) {
-		if use := unsafeUse(t, readText(t, file)); use != "" && !slices.Contains(listed, file) {
-			t.Errorf("%s uses %s. Do without, or list the file and its guard under "+
-				`"Private state of Go and dependencies" in CONTRIBUTING.md`, file, use)
+		isListed := false
+		for name := range declarations(t, file) {
+			declared := place{name, path.Dir(file)}
+			isListed = isListed || slices.Contains(listed, declared)
+			missing = slices.DeleteFunc(missing, func(p place) bool { return p == declared })
+		}
+		if use := unsafeUse(t, readText(t, file)); use != "" && !isListed {
+			t.Errorf("%s uses %s. Do without, or list the function and its guard under %q in CONTRIBUTING.md",
+				file, use, privateStateHeading)
 		}
 	}
-	for _, file := range listed {
-		if _, err := os.Stat(file); err != nil {
-			t.Errorf("CONTRIBUTING.md lists a file that is gone: %v", err)
-		}
+	for _, p := range missing {
+		t.Errorf("CONTRIBUTING.md lists %v, which does not exist", p)
 	}
 }
 
 func TestGuardsOfPrivateStateExist(t *testing.T) {
-	missing := privateState(t, `Test\w+`)
+	missing := regexp.MustCompile(`\bTest\w+`).FindAllString(sectionOf(t, "CONTRIBUTING.md", privateStateHeading), -1)
+	if len(missing) == 0 {
+		t.Fatal("CONTRIBUTING.md names no guard")
+	}
 	for _, file := range goFiles(t) {
 		text := readText(t, file)
 		missing = slices.DeleteFunc(missing, func(test string) bool { return strings.Contains(text, "func "+test+"(") })

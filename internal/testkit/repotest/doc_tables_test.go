@@ -15,9 +15,9 @@ import (
 )
 
 // The tables in the docs name code as "`attempt` and `watch.end` in `redlock`": functions, methods, types or variables,
-// and the name of their package. They name no file, so code can move within its package.
+// and their package. They name no file, so code can move within its package.
 
-// A place is a declaration, such as "watch.end", in the package with that name.
+// A place is a declaration, such as "watch.end", in a package. The tables of the lock give only the last part of its path.
 type place struct{ name, pkg string }
 
 func (p place) String() string { return "`" + p.name + "` in `" + p.pkg + "`" }
@@ -75,7 +75,8 @@ func receiverOf(function *ast.FuncDecl) string {
 	if function.Recv == nil {
 		return ""
 	}
-	return strings.TrimPrefix(types.ExprString(function.Recv.List[0].Type), "*") + "."
+	name, _, _ := strings.Cut(types.ExprString(function.Recv.List[0].Type), "[") // without type parameters
+	return strings.TrimPrefix(name, "*") + "."
 }
 
 // placesInLock returns the declarations of the lock and its clock that satisfy a condition.
