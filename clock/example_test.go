@@ -13,7 +13,7 @@ import (
 // A clock that is 500 ppm too fast counts 1.0005 s in a second.
 func ExampleDrifting() {
 	base := clockwork.NewFakeClock()
-	fast := clock.Drifting(base, (500 * clock.PPM).Rate())
+	fast := clock.Drifting(base, 500*clock.PPM)
 	start := fast.Now()
 	base.Advance(time.Second)
 	fmt.Println(fast.Since(start))

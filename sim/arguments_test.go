@@ -1,8 +1,10 @@
 package sim_test
 
 import (
+	"fmt"
 	"math"
 	"reflect"
+	"strings"
 	"testing"
 
 	"driftlock/internal/lock/factor"
@@ -24,8 +26,19 @@ func TestFactorIsTheLocks(t *testing.T) {
 
 func TestFactorOutOfRange(t *testing.T) {
 	for _, f := range []float64{-1e-20, -0.01, 1, math.Inf(1), math.NaN()} {
-		if sim.Tame().Factor(f).Check() == nil {
-			t.Errorf("Factor(%v) is accepted", f)
+		if err := sim.Tame().Factor(f).Check(); !strings.Contains(fmt.Sprint(err), "must be from 0 to below 1") {
+			t.Errorf("Factor(%v): got the error %v", f, err)
+		}
+	}
+}
+
+func TestEmptyListOfClasses(t *testing.T) {
+	for call, space := range map[string]sim.Space{
+		"With()":    sim.Tame().With().With(scenario.Pause),
+		"Without()": sim.Tame().Without().Calm(),
+	} {
+		if err := space.Check(); !strings.Contains(fmt.Sprint(err), call+" names no class of faults") {
+			t.Errorf("%s: got the error %v", call, err)
 		}
 	}
 }

@@ -21,7 +21,7 @@ func TestWorkDoesEachJob(t *testing.T) {
 func TestWorkSurvivesCrashes(t *testing.T) {
 	onRequest(t)
 	needsJobs(t)
-	simtest.Check(t, sim.Service().Calm().With("death").With("restart").Recovery(12*time.Minute), enqueueAndWork)
+	simtest.Check(t, sim.Service().Calm().With("death", "restart").Recovery(12*time.Minute), enqueueAndWork)
 }
 
 func enqueueAndWork(p *sim.Process) {

@@ -13,8 +13,8 @@
 //		LossPPM: 10_000,
 //	}
 //
-//	// For the first 500 ms, c1 cannot reach A or B.
-//	sc.Network.Cuts = []network.Cut{{From: []string{"c1"}, To: []string{"A", "B"}, For: 500 * ms}}
+//	// For the first 500 ms, c1 cannot reach A or B. This adds a Cut to sc.Network.
+//	sc.Partition([]string{"c1"}, []string{"A", "B"}, 0, 500*time.Millisecond)
 //
 // # Index by task
 //

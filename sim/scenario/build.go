@@ -6,52 +6,57 @@ package scenario
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/network"
 )
 
-// Start makes a client start its program at the given time, and not when the run begins. It panics if there is no such
-// client.
+// Length sets how long the run lasts. At that time, the contexts of all clients end.
+func (s *Scenario) Length(d time.Duration) { s.Until = clock.Duration(d) }
+
+// Start makes a client start its program at the given time, and not when the run begins.
 func (s *Scenario) Start(client string, at time.Duration) {
-	c := s.clientToChange(client)
-	if c == nil {
-		panic(fmt.Sprintf("scenario: no client is called %q", client))
-	}
-	c.Start = clock.Duration(at)
+	i := mustFind("client", client, s.clientNames())
+	s.Clients = slices.Clone(s.Clients)
+	s.Clients[i].Start = clock.Duration(at)
 }
 
 // Drift makes the clocks of a client or a server run fast for the whole run, or slow if by is negative:
 //
 //	sc.Drift("c1", -3*clock.Percent)
 //
-// It panics if there is no such machine, or if the clocks would stand still.
+// It panics if the clocks would stand still.
 func (s *Scenario) Drift(machine string, by clock.Drift) {
-	if c := s.clientToChange(machine); c != nil {
-		c.Clock.Rate = by.Rate()
+	i := mustFind("machine", machine, s.machineNames())
+	if i < len(s.Clients) {
+		s.Clients = slices.Clone(s.Clients)
+		s.Clients[i].Clock.Rate = by.Rate()
 		return
 	}
-	i := slices.IndexFunc(s.Nodes, func(n Node) bool { return n.Name == machine })
-	if i < 0 {
-		panic(fmt.Sprintf("scenario: no client or server is called %q", machine))
-	}
 	s.Nodes = slices.Clone(s.Nodes)
-	s.Nodes[i].Clock.Rate = by.Rate()
+	s.Nodes[i-len(s.Clients)].Clock.Rate = by.Rate()
+}
+
+// Step makes the wall clock of a client or a server jump ahead at the given time, or back if by is negative:
+//
+//	sc.Step("A", time.Second, 5*time.Second) // at 1 s, the clock of server A jumps to 6 s
+func (s *Scenario) Step(machine string, at, by time.Duration) {
+	s.addFault(Fault{Kind: ClockStep, On: machine, At: clock.Duration(at), By: clock.Duration(by)})
 }
 
 // Pause stops a client or a server for a while, as a long garbage collection does. Its clocks keep running:
 //
 //	sc.Pause("c1", time.Second, 15*time.Second) // from 1 s to 16 s
 func (s *Scenario) Pause(machine string, at, lasts time.Duration) {
-	s.addFault(fault.Pause, machine, at, lasts)
+	s.addFault(Fault{Kind: Pause, On: machine, At: clock.Duration(at), For: clock.Duration(lasts)})
 }
 
 // Crash takes a client or a server down for a while, or for good if lasts is 0. A client then starts its program again.
 // A server comes back with the keys that it has saved.
 func (s *Scenario) Crash(machine string, at, lasts time.Duration) {
-	s.addFault(fault.Crash, machine, at, lasts)
+	s.addFault(Fault{Kind: Crash, On: machine, At: clock.Duration(at), For: clock.Duration(lasts)})
 }
 
 // Partition drops all messages between two groups of machines for a while, or until the end if lasts is 0:
@@ -60,21 +65,43 @@ func (s *Scenario) Crash(machine string, at, lasts time.Duration) {
 //
 // For a partition in one direction, add a [network.Cut] to the field Network.
 func (s *Scenario) Partition(these, those []string, at, lasts time.Duration) {
+	known := s.machineNames()
+	for _, r := range s.Resources { // a client can be cut off from them too
+		known = append(known, r.Name)
+	}
+	for _, machine := range slices.Concat(these, those) {
+		mustFind("machine", machine, known)
+	}
 	cut := network.Cut{From: slices.Clone(these), To: slices.Clone(those), At: clock.Duration(at), For: clock.Duration(lasts)}
 	s.Network.Cuts = append(slices.Clip(s.Network.Cuts), cut)
 }
 
-func (s *Scenario) addFault(kind, machine string, at, lasts time.Duration) {
-	f := Fault{Kind: kind, On: machine, At: clock.Duration(at), For: clock.Duration(lasts)}
+func (s *Scenario) addFault(f Fault) {
+	mustFind("machine", f.On, s.machineNames())
 	s.Faults = append(slices.Clip(s.Faults), f)
 }
 
-// clientToChange returns a client that no other scenario shares, or nil if none has that name.
-func (s *Scenario) clientToChange(name string) *Client {
-	i := slices.IndexFunc(s.Clients, func(c Client) bool { return c.Name == name })
-	if i < 0 {
-		return nil
+func (s *Scenario) clientNames() (names []string) {
+	for _, c := range s.Clients {
+		names = append(names, c.Name)
 	}
-	s.Clients = slices.Clone(s.Clients)
-	return &s.Clients[i]
+	return names
+}
+
+// machineNames returns the names of the clients, and then those of the servers.
+func (s *Scenario) machineNames() []string {
+	names := s.clientNames()
+	for _, n := range s.Nodes {
+		names = append(names, n.Name)
+	}
+	return names
+}
+
+// mustFind returns the index of a name. It panics if there is none, so that the stack shows the line with the mistake.
+func mustFind(what, name string, known []string) int {
+	i := slices.Index(known, name)
+	if i < 0 {
+		panic(fmt.Sprintf("scenario: no %s is called %q: choose among %s", what, name, strings.Join(known, ", ")))
+	}
+	return i
 }

@@ -56,7 +56,7 @@ func paste(t *testing.T, q advice.Question, w advice.Work) pasted {
 		case "TTL":
 			p.space = p.space.TTL(d)
 		case "Factor":
-			p.space = p.space.Factor(strings.Trim(m[2], `"`))
+			p.space = p.space.Factor(n)
 		case "Buffer":
 			p.space = p.space.Buffer(d)
 		case "Drift":

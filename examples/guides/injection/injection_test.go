@@ -35,9 +35,8 @@ func TestInjectedClockAndTransport(t *testing.T) {
 
 // TestPauseEndsTheLease: a holder that wakes after its TTL finds its token invalid.
 func TestPauseEndsTheLease(t *testing.T) {
-	const second = clock.Duration(time.Second)
-	sc := scenario.Plain(1, 3) // one client, three servers
-	sc.Faults = []scenario.Fault{{Kind: "pause", On: "c1", At: second, For: 12 * second}}
+	sc := scenario.Plain(1, 3)                  // one client, three servers
+	sc.Pause("c1", time.Second, 12*time.Second) // from 1 s to 13 s
 	simtest.Run(t, nil, sc, func(p *sim.Process) {
 		token, err := p.Lock().Acquire(p.Context(), "k", 10*time.Second)
 		p.Sleep(2 * time.Second) // returns at 13 s, when the pause ends
@@ -68,7 +67,7 @@ func TestValidityIsTheFormula(t *testing.T) {
 // 15 s, in two regions. With a factor of 0.013, it fails.
 func TestFactorCoversSteps(t *testing.T) {
 	space := sim.Drift(300 * clock.PPM).Step(200 * time.Millisecond)
-	space = space.TTL(15 * time.Second).Factor("0.014").Buffer(2 * time.Millisecond)
+	space = space.TTL(15 * time.Second).Factor(0.014).Buffer(2 * time.Millisecond)
 	space = space.Nodes(5, 5).Clients(2, 2).Latency(0, time.Millisecond).Edit(twoRegions)
 	simtest.Property(t, func(rt *rapid.T) {
 		simtest.Run(t, rt, simtest.Scenarios(space).Draw(rt, "scenario"), nil)

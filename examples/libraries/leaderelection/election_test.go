@@ -11,7 +11,6 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim"
-	"driftlock/sim/network"
 	"driftlock/sim/simtest"
 
 	"github.com/go-logr/logr"
@@ -61,15 +60,14 @@ func candidate(renewDeadline time.Duration) sim.Workload {
 
 // cutOffLeader gives c1 a head start, and lets none of its requests arrive after 10 s.
 func cutOffLeader(sc *sim.Scenario) {
-	for i := range sc.Clients {
-		sc.Clients[i].Start = 0
-		if i > 0 && !sc.Clients[i].Host {
-			sc.Clients[i].Start = clock.Duration(time.Second)
+	for i, c := range sc.Clients {
+		sc.Start(c.Name, 0)
+		if i > 0 && !c.Host {
+			sc.Start(c.Name, time.Second)
 		}
 	}
-	cut := network.Cut{From: []string{"c1"}, To: []string{"api"}, At: clock.Duration(10 * time.Second)}
-	sc.Network.Cuts = append(sc.Network.Cuts, cut)
-	sc.Until = clock.Duration(40 * time.Second)
+	sc.Partition([]string{"c1"}, []string{"api"}, 10*time.Second, 0)
+	sc.Length(40 * time.Second)
 }
 
 // drifting has no late or lost reply, because that can give two leaders: see TestSweep.
