@@ -50,7 +50,7 @@ func TestReadme(t *testing.T) {
 	for _, command := range commands {
 		recorded.Excerpt(t, "README.md", command[2], yours.run(command[1], 1))
 	}
-	yours.run(`sed -i.old 's/Factor("0.01")/Factor("0.02")/' drift_test.go && go test -vet=off . -rapid.seed=1`, 0)
+	yours.run(`sed -i.old 's/Factor(0.01)/Factor(0.02)/' drift_test.go && go test -vet=off . -rapid.seed=1`, 0)
 
 	followPauseExample(yours)
 	followPropertiesGuide(yours)
