@@ -1,6 +1,7 @@
 package node
 
 import (
+	"os/exec"
 	"strings"
 	"testing"
 
@@ -21,5 +22,17 @@ func TestNewServerRefusesAFaultThatItWouldIgnore(t *testing.T) {
 	}
 	for _, kind := range []FaultKind{Pause, Suspend, Blackout, Crash, ClockStep, ClockRate, ClockFreeze, Loading, ReadOnly, OOM} {
 		NewServer(Config{}, clock.Rate{}, Fault{Kind: kind})
+	}
+}
+
+// A fake transport over these servers should not have to build a Redis client.
+func TestNodeNeedsNoRedisClient(t *testing.T) {
+	t.Parallel()
+	out, err := exec.Command("go", "list", "-deps").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if strings.Contains(string(out), "go-redis") {
+		t.Errorf("package node depends on go-redis:\n%s", out)
 	}
 }

@@ -22,7 +22,8 @@
 // messages are lost, and machines pause and crash. Time is simulated, so the 12-second sleep takes no real time.
 //
 // This test fails with a violation of the invariant two-holders. It saves the failing scenario in testdata/driftlock, and
-// prints a command that replays it. Commit that file, and the test tries it first from then on.
+// prints a command that replays it. Commit that file, and the test tries it first from then on. If the variable CI is set,
+// the report also has a line "No file", whose command replays the failure from the log alone.
 //
 // See [sim.Process] for the ways to state what must hold, and [sim.Space] for the ways to describe what can go wrong.
 // docs/tutorial.md walks through a first test, and docs/concepts.md explains the terms.
@@ -53,6 +54,8 @@
 // # Index by task
 //
 //   - Generate scenarios for Run: [Scenarios], [Draw], or their parts with [Rates], [Networks] and [Faults].
+//   - Build a scenario for Run by hand: [driftlock/sim/scenario.Plain], and the methods that [sim.Scenario] lists.
+//   - Test a lease among peers: [sim.Mailbox], [sim.Process.Promises].
 //   - Generate inputs inside a workload: [Input], [SharedInput], and sequences of actions with [Repeat] and
 //     [SkipAction].
 //   - Require more of the code: [MinMargin], [ForCorrectness], [LockKeys], [Sometimes].

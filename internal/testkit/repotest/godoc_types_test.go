@@ -13,7 +13,15 @@ import (
 )
 
 // opaque lists the exported declarations that name an internal type, by the reason why users need not look into that type.
-var opaque = map[string][]string{}
+var opaque = map[string][]string{
+	"the public package declares all of its methods": {"sim.Process", "sim.Resource", "sim.Space", "sim.Assumption"},
+	"users only pass it on, compare it or print it":  {"sim.Option", "sim.Hash", "sim.EventKind", "redlock.Op", "redlock.Status"},
+	"it is the type of that name in package redlock": {"node.Request", "node.Reply"},
+	"only Driftlock itself reads it": {
+		"sim.Event.Key", "sim.Event.Owner", "sim.Event.Note", "redlock.Request.Extra",
+		"scenario.Scenario.Inputs", "scenario.Scenario.RapidCase",
+	},
+}
 
 // TestGodocShowsEachType: go doc can't show the fields or the methods of an internal type, so no exported declaration may
 // name one.

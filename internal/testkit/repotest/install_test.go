@@ -176,21 +176,21 @@ func installCommands(t *testing.T) (commands []string) {
 	return commands
 }
 
-// writeExamples pastes the README's tests, its use of the lock, and the lease of the guide to properties into a module.
-// It also imports the module for OpenTelemetry.
+// writeExamples pastes the README's test and its use of the lock into a module, and the pause and the lease of the guide
+// to properties. It also imports the module for OpenTelemetry.
 func writeExamples(t *testing.T, dir string) {
 	t.Helper()
 	program := regexp.MustCompile("(?s)```go\n(package .*?)```")
 	examples := program.FindAllStringSubmatch(readText(t, "README.md"), -1)
 	ofGuide := program.FindAllStringSubmatch(readText(t, "docs/properties.md"), -1)
-	if len(examples) != 3 || len(ofGuide) != 2 {
-		t.Fatalf("README.md has %d examples and docs/properties.md has %d, want 3 and 2", len(examples), len(ofGuide))
+	if len(examples) != 2 || len(ofGuide) != 3 {
+		t.Fatalf("README.md has %d examples and docs/properties.md has %d, want 2 and 3", len(examples), len(ofGuide))
 	}
 	for file, code := range map[string]string{
 		"drift_test.go": examples[0][1],
-		"pause_test.go": examples[1][1],
-		"ship.go":       examples[2][1],
-		"lease_test.go": ofGuide[1][1],
+		"pause_test.go": ofGuide[1][1],
+		"ship.go":       examples[1][1],
+		"lease_test.go": ofGuide[2][1],
 		"otel.go":       "package shop\n\nimport _ \"driftlock/redlock/otel\"\n",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, file), []byte(code), 0o644); err != nil {

@@ -66,10 +66,10 @@ func TestReadme(t *testing.T) {
 	yours.run("rm -r testdata && go test -vet=off . -run TestExport -rapid.seed=1", 1, "no-recovery", "SET with NX and PX")
 }
 
-// followPauseExample checks that the README's paused holder fails with the report that the page shows, that it passes with
+// followPauseExample checks that the guide's paused holder fails with the report that the page shows, that it passes with
 // the page's fencing token, and that it is the token which makes it pass.
 func followPauseExample(yours machine) {
-	const page, test = "README.md", "go test -vet=off -run TestPause"
+	const page, test = "docs/properties.md", "go test -vet=off -run TestPause"
 	t := yours.t
 	yours.run("mv pause.txt pause_test.go", 0)
 	recorded.Excerpt(t, page, codeBlockOf(t, page, "Broken:"), yours.run(test, 1, "two-holders", "redlock.WithFencing"))
