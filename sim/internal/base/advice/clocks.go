@@ -35,33 +35,36 @@ var Clocks = []Clock{
 // A setup is what must hold for a kind of clock to keep to its Slew, apart from the drift of its oscillator.
 type setup struct {
 	withoutSteps []string // these also rule out steps
-	withSteps    string   // for a user who bounds the steps instead
+	withSteps    []string // for a user who bounds the steps instead
 	stockSteps   string   // a clause about the steps that it takes unless it is told otherwise
 }
 
 var setups = map[string]setup{
 	"quartz": {
-		withoutSteps: []string{"no time daemon or hypervisor sets a clock"},
-		withSteps:    "no time daemon or hypervisor changes the speed of a clock",
+		withoutSteps: []string{"no time daemon or hypervisor sets a clock, or changes its speed"},
+		withSteps:    []string{"no time daemon or hypervisor changes the speed of a clock"},
 	},
 	"chrony": {
-		withoutSteps: []string{`chrony runs on Linux, without "makestep" (Debian has it) or "initstepslew"`, onlyStepAtBoot},
-		withSteps:    "chrony runs on Linux",
+		withoutSteps: []string{`chrony runs on Linux, without "makestep" (Debian has it) or "initstepslew"`, onlyStepAtBoot, noOtherSlew},
+		withSteps:    []string{"chrony runs on Linux", noOtherSlew},
 		stockSteps:   makestep,
 	},
 	"chrony-limited": {
-		withoutSteps: []string{limitsChrony, `chrony.conf has neither "makestep" (Debian has it) nor "initstepslew"`, onlyStepAtBoot},
-		withSteps:    limitsChrony,
+		withoutSteps: []string{limitsChrony, `chrony.conf has neither "makestep" (Debian has it) nor "initstepslew"`, onlyStepAtBoot, noOtherSlew},
+		withSteps:    []string{limitsChrony, noOtherSlew},
 		stockSteps:   makestep,
 	},
 	"ntpd": {
-		withoutSteps: []string{`ntp.conf has "disable kernel" and "tinker step 0"`, "nothing steps a clock once Redis or a client has started"},
-		withSteps:    `ntp.conf has "disable kernel"`,
+		withoutSteps: []string{`ntp.conf has "disable kernel" and "tinker step 0"`, "nothing steps a clock once Redis or a client has started", noOtherSlew},
+		withSteps:    []string{`ntp.conf has "disable kernel"`, noOtherSlew},
 		stockSteps:   ", not even by ntpd",
 	},
 }
 
 const limitsChrony = `chrony.conf has "maxslewrate 500" and "maxdrift 500"`
+
+// noOtherSlew is needed because a daemon's settings limit only that daemon's corrections.
+const noOtherSlew = "no other program, such as VMware Tools, changes a clock's speed"
 
 const makestep = `, not even by "makestep"`
 
