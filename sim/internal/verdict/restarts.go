@@ -17,35 +17,49 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// breaksRestartGuarantee reports whether two have held a lock, although the locks of all holders had used the servers
-// before they crashed, and all had the same TTL of at most a minute.
+// breaksRestartGuarantee reports whether two clients have held a lock although the wait after a restart should have kept
+// them apart.
 func (c *Checker) breaksRestartGuarantee() bool {
 	tokens := c.h.Tokens()
-	isUnguarded := func(l Lease) bool { return !tokens.Guarded[l.Owner] }
-	isOfTwoLocks := func(v Violation) bool {
-		return v.Invariant == scenario.TwoHolders && v.Lease != nil && !isUnguarded(*v.Lease)
-	}
-	if !slices.ContainsFunc(c.Violations, isOfTwoLocks) || slices.ContainsFunc(c.Leases, isUnguarded) {
+	if len(tokens.Clocks) > 0 { // a lock with a clock of its own may count the wait at any speed
 		return false
 	}
-	ttls := c.leaseTTLs()
-	hasOneShortTTL := len(ttls) == 1 && ttls[0] <= defaults.LongestRestartWait
-	return hasOneShortTTL && len(tokens.Clocks) == 0
+	return slices.ContainsFunc(c.Violations, func(v Violation) bool {
+		if v.Invariant != scenario.TwoHolders || v.Lease == nil || v.Other == nil {
+			return false
+		}
+		if !tokens.Guarded[v.Lease.Owner] || !tokens.Guarded[v.Other.Owner] {
+			return false
+		}
+		ttls := c.leaseTTLs(v.Lease.grant.Key)
+		return len(ttls) == 1 && c.isCoveredByWait(v.Lease, ttls[0], v.At) && c.isCoveredByWait(v.Other, ttls[0], v.At)
+	})
 }
 
-// leaseTTLs returns the different TTLs with which locks were got or extended.
-func (c *Checker) leaseTTLs() (ttls []time.Duration) {
+// isCoveredByWait reports whether the wait after a restart still protects a lease at some instant. The wait lasts a minute at
+// most, so it protects a lease of an hour for as long as a lease of a minute would last, counted from the last renewal. A
+// holder that has not renewed for longer, perhaps because it is paused or cut off, has no promise.
+func (c *Checker) isCoveredByWait(l *Lease, ttl time.Duration, at int64) bool {
+	wait := min(ttl, defaults.LongestRestartWait)
+	uncovered := c.sc.Lock.Trust(clock.Duration(ttl)) - c.sc.Lock.Trust(clock.Duration(wait))
+	holder := c.clock(int(l.grant.Client))
+	left := holder.At(min(l.Deadline, scenario.Never/4)) - holder.At(at)
+	return left >= int64(uncovered)
+}
+
+// leaseTTLs returns the different TTLs with which the lock on a key was acquired or extended.
+func (c *Checker) leaseTTLs(key history.Text) (ttls []time.Duration) {
 	for i := range c.h.All {
 		e := &c.h.All[i]
 		isGrant := e.Kind == history.Granted || e.Kind == history.Extended
-		if isGrant && !slices.Contains(ttls, event.TTL(e)) {
+		if isGrant && e.Key == key && !slices.Contains(ttls, event.TTL(e)) {
 			ttls = append(ttls, event.TTL(e))
 		}
 	}
 	return ttls
 }
 
-// canTimeRestartWait reports whether a TTL on the clock of any client outlasts the trust of any other. A rival counts the
+// canTimeRestartWait reports whether the wait on the clock of any client outlasts the trust of any other. A rival counts the
 // wait on its own clock, which so takes the place of the server's. Until it first asks, the uptime counts, in true time.
 func (a *assumptionChecker) canTimeRestartWait() bool {
 	for i, c := range a.Clients {
@@ -58,8 +72,9 @@ func (a *assumptionChecker) canTimeRestartWait() bool {
 	slowest := slices.MinFunc(a.rates, clock.Rate.Cmp)
 	fastest := slices.MaxFunc(append(slices.Clip(a.rates), trueTime), clock.Rate.Cmp)
 	return !slices.ContainsFunc(a.ttls, func(ttl time.Duration) bool {
-		trust := int64(a.Lock.Trust(clock.Duration(ttl)))
-		return fastest.Reached(int64(ttl)) < slowest.Reached(trust+a.bends)
+		wait := min(ttl, defaults.LongestRestartWait)
+		trust := int64(a.Lock.Trust(clock.Duration(wait)))
+		return fastest.Reached(int64(wait)) < slowest.Reached(trust+a.bends)
 	})
 }
 

@@ -12,7 +12,7 @@ type TokenNotes struct {
 	// has never outlasted its assumed deadline has no entry.
 	ValidUntil map[TokenHolder]int64
 
-	// Guarded has the tokens whose lock had used each server before its first crash. It is empty if no server crashes.
+	// Guarded has the tokens whose lock waits out every restart of its servers. It is empty if no server crashes.
 	Guarded map[string]bool
 }
 
