@@ -77,7 +77,7 @@ func (l *core) awaitSlot(ctx context.Context, g *gate.Gate, key string, t *terms
 	}
 	defer l.dependents.remove(id)
 
-	k := &gate.Ticket{Depth: gate.Depth(ctx), TTL: t.TTL, Timeout: t.timeout, HadTurn: t.hadTurn, Wake: wake}
+	k := &gate.Ticket{Depth: gate.Depth(ctx), TTL: l.pace(t.TTL), Timeout: t.timeout, HadTurn: t.hadTurn, Wake: wake}
 	g.Join(k)
 	left := t.maxWait
 	if len(l.observers) > 0 && t.timeout < left {

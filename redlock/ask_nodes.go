@@ -33,7 +33,7 @@ type inquiry struct {
 	tally
 	ctx   context.Context
 	key   string
-	ttl   time.Duration // see ttlToWaitOut
+	ttl   time.Duration
 	state *tokenState
 	young []Reply // counted last: see needsPeers
 }
@@ -57,7 +57,7 @@ func answerOf(op Op, status Status) lease.Answer {
 
 // ask sends a request about s to all nodes, and counts their replies until they decide it.
 func (l *core) ask(ctx context.Context, s *tokenState, req *Request, timeout time.Duration, r *broadcast.Renewal) *tally {
-	q := &inquiry{tally: tally{op: req.Op, lock: l}, ctx: ctx, key: req.Key, ttl: ttlToWaitOut(ctx, req), state: s}
+	q := &inquiry{tally: tally{op: req.Op, lock: l}, ctx: ctx, key: req.Key, ttl: req.TTL, state: s}
 	options := broadcast.Options{QueueLimit: queueLimit(req.Op, req.TTL, timeout), Renewal: r}
 	q.begin(&options)
 	l.broadcast(q.ctx, req, timeout, &options)(q.count) // a range loop would move each of its variables to the heap
@@ -84,7 +84,7 @@ func (q *inquiry) begin(options *broadcast.Options) {
 
 // count counts a reply, and reports whether more are needed.
 func (q *inquiry) count(r Reply) (more bool) {
-	if q.op == OpAcquire && q.lock.lives.needsPeers(r.Life, q.ttl) {
+	if q.op == OpAcquire && q.lock.lives.needsPeers(r.Life, ttlToWaitOut(q.ctx, q.ttl)) {
 		q.young = append(q.young, r)
 	} else {
 		q.add(r)
@@ -95,7 +95,7 @@ func (q *inquiry) count(r Reply) (more bool) {
 // add passes a reply to the tally.
 func (q *inquiry) add(r Reply) {
 	if q.op == OpAcquire {
-		q.lock.doubtAfterRestart(&r, q.ttl)
+		q.lock.doubtAfterRestart(q.ctx, &r, q.ttl)
 	}
 	answer := answerOf(q.op, r.Status)
 	q.state.mu.Lock()

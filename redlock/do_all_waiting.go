@@ -153,7 +153,8 @@ func (s *waitingSet) judge(l *core, key string, wasOverloaded bool) *stall {
 	}
 	next, _ := slices.BinarySearch(s.keys, key)
 	held := s.countAt(l, g, func(i int) bool { return s.watches[i].Load() != nil })
-	now, others, shortage := l.clock.Now(), g.BookedBeside(held, s.ttl), g.ShortageFor(s.sizeAt(l, g), held, s.ttl)
+	pace := l.pace(s.ttl)
+	now, others, shortage := l.clock.Now(), g.BookedBeside(held, pace), g.ShortageFor(s.sizeAt(l, g), held, pace)
 	if s.trial == nil || s.trial.shortage != shortage {
 		s.trial = &trial{began: now, next: next, first: now, others: others, shortage: shortage}
 	}
@@ -169,13 +170,14 @@ func (s *waitingSet) judge(l *core, key string, wasOverloaded bool) *stall {
 // staysTooLarge reports whether the gate is full, and the set has been above its limit for a trial, or for a TTL if it
 // is twice as large. A server that is slow for a moment lowers the limit too. The caller holds mu.
 func (s *waitingSet) staysTooLarge(l *core, g *gate.Gate) bool {
-	if !g.AboveLimit(len(s.keys), s.ttl) || !g.AboveLimit(s.sizeAt(l, g), s.ttl) { // the first test needs no count
+	pace := l.pace(s.ttl)
+	if !g.AboveLimit(len(s.keys), pace) || !g.AboveLimit(s.sizeAt(l, g), pace) { // the first test needs no count
 		s.tooLargeSince = time.Time{}
 		return false
 	}
 	now, grace := l.clock.Now(), trialTTLs*s.ttl
 	s.tooLargeSince = cmp.Or(s.tooLargeSince, now)
-	if g.AboveLimit(s.sizeAt(l, g)/2, s.ttl) {
+	if g.AboveLimit(s.sizeAt(l, g)/2, pace) {
 		grace = s.ttl
 	}
 	return now.Sub(s.tooLargeSince) >= grace && g.Full()

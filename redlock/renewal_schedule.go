@@ -15,18 +15,27 @@ import (
 	"github.com/jonboulle/clockwork"
 )
 
-// renewalInterval returns the time until the next renewal of a token with that deadline.
-func (w *watch) renewalInterval(now, until time.Time) time.Duration {
-	usual := w.ttl / 3
-	if w.lock.rivalsWait() {
-		usual = min(usual, defaults.LongestRenewInterval)
+// pace returns the time in which a lock with that TTL is renewed three times. It decides when a renewal is due, and how
+// much load the gate books for the lock.
+//
+// Normally the pace is the TTL. But after a restart of Redis, rivals wait for a minute at most, and the holder must learn of
+// its loss before that. So on Redis, a lease of an hour is renewed like one of a minute, unless WithRenewInterval asks for less.
+func (l *core) pace(ttl time.Duration) time.Duration {
+	if ttl <= defaults.LongestRestartWait || !l.rivalsWait() {
+		return ttl
 	}
-	return min(cmp.Or(w.lock.renewInterval, usual), until.Sub(now)/2)
+	asked := 3 * min(l.renewInterval, ttl)
+	return min(ttl, max(defaults.LongestRestartWait, asked))
 }
 
-// dueAt returns when a lock with that deadline needs a renewal: after a third of its validity.
-func dueAt(deadline time.Time, validity time.Duration) time.Time {
-	return deadline.Add(validity/3 - validity)
+// renewalInterval returns the time until the next renewal of a token with that deadline.
+func (w *watch) renewalInterval(now, until time.Time) time.Duration {
+	return min(cmp.Or(w.lock.renewInterval, w.pace/3), until.Sub(now)/2)
+}
+
+// dueAt returns when a lock with that deadline needs a renewal: after a third of its validity, or of its pace.
+func dueAt(deadline time.Time, validity, pace time.Duration) time.Time {
+	return deadline.Add(min(validity, pace)/3 - validity)
 }
 
 // lateAt returns when such a lock has only the last third left.
@@ -100,7 +109,7 @@ func (w *watch) tick() {
 func (w *watch) requestRenewal() {
 	l := w.lock
 	deadline := w.token.deadline()
-	due := dueAt(deadline, lease.TermsFor(w.ttl, l.factor, l.buffer).Validity)
+	due := dueAt(deadline, lease.TermsFor(w.ttl, l.factor, l.buffer).Validity, w.pace)
 	if l.gateOf(w.key).Renew(w, deadline, l.renewInterval > 0 && l.clock.Now().Before(due)) {
 		return
 	}

@@ -14,6 +14,7 @@ import (
 	"driftlock/internal/lock/defaults"
 	"driftlock/internal/lock/lazymap"
 	"driftlock/internal/lock/store"
+	"driftlock/internal/lock/transport"
 	"driftlock/redlock/internal/redisnode"
 	"driftlock/redlock/internal/restart"
 )
@@ -21,25 +22,25 @@ import (
 // How a lock keeps a server that has restarted out of its quorums. Package restart has the rule and its reasons, and
 // package redisnode asks a Redis server about its start.
 
-// WithRestartWait sets for how long after its start a Redis server can't grant a lock. A server that has restarted may
-// have forgotten a key that is still held, so pass the longest TTL that any process uses:
+// WithRestartWait sets for how long after its start a Redis server doesn't count toward the quorum. A server that has
+// restarted may have forgotten a key that is still held, so pass the longest TTL that any process uses:
 //
 //	redlock.WithRestartWait(5 * time.Minute)
 //
-// By default, a lock waits for each server that has just started, because a server that has restarted empty looks like a
-// new one. But so that development needs no wait, it waits for a server on this machine (localhost, a loopback address or a
+// By default, a server doesn't count until it has run for the TTL of the call, or for a minute if that is shorter. [Do] and
+// [Watch] renew at least every 20 s, so the holder of a longer lease learns of its loss within that minute. The default
+// exempts a server that is known to be a promoted replica, or to have "appendfsync always".
+//
+// So that development needs no wait, the default applies to a server on this machine (localhost, a loopback address or a
 // Unix socket) only if:
 //
 //   - its client has used the server before the restart,
 //   - the server has loaded keys from a snapshot, or
 //   - the server has started over a minute after another of the lock's servers, or after the client's first lock was built.
 //
-// The lock then waits for the TTL of the call, but for a minute at most. It doesn't wait for a server that it knows to be a
-// promoted replica, or to have "appendfsync always". A lease of over a minute outlives the wait, so its holder must
-// notice the loss in time. [Do] and [Watch] do that if they can reach the servers, because they renew at least every 20 s.
-//
-// With this option every server waits for d, also on this machine. So the option protects long leases that nobody
-// renews, and different TTLs for one key. Where the default wait is longer than d, it still applies.
+// With this option every server waits for d, also on this machine. So the option also protects different TTLs for one key,
+// and a lease of over a minute whose holder doesn't renew it or is cut off. Where the default wait is longer than d, it
+// still applies.
 //
 // While too few other servers are left, TryAcquire returns [ErrNoQuorum]. Acquire and [Do] wait, and that time does not
 // count against [WithOutageBudget]. They log that with package slog, once for each start of a server.
@@ -48,8 +49,8 @@ import (
 // it if its user may not call INFO, the server reports no run ID, or a wrapper hides a cluster, and it then logs a warning.
 //
 // With 0 the lock sends no INFO and never waits. It then logs none of these warnings, nor the one about a server that may
-// evict keys. Pass 0 to [NewDistributedLock] itself, which does not inherit it from [NewLock]. It suits development, and
-// servers with "appendfsync always". D must not be negative.
+// evict keys. Pass 0 to [NewDistributedLock] itself, which does not inherit it from [NewLock]. It suits tests and
+// development, and in production only servers with "appendfsync always". D must not be negative.
 func WithRestartWait(d time.Duration) Option {
 	return func(c *config) {
 		c.restartWait = restart.Policy{Wait: d, IsSet: true}
@@ -68,18 +69,21 @@ type restartWait struct {
 
 func (restartWait) Unwrap() error { return errRestarted }
 func (w restartWait) Error() string {
-	const advice = "in development, pass WithRestartWait(0)"
-	return fmt.Sprintf("%v: it counts toward the quorum again in %v (%s)", errRestarted, w.left.Round(time.Millisecond), advice)
+	return fmt.Sprintf("%v: it counts toward the quorum in %v", errRestarted, w.left.Round(time.Millisecond))
 }
+
+// restartAdvice ends the error and the log line of a call that lacks a quorum only because servers have just started.
+const restartAdvice = "tests and development can pass WithRestartWait(0), which gives up this protection and is not for production"
 
 // lives is what a lock remembers of its servers' starts. A nil *lives remembers nothing.
 type lives struct {
-	mu      sync.Mutex // no other mutex is taken under it
-	servers []restart.Server
-	shards  map[shardOfNode]*restart.Server
-	oldest  time.Duration // the highest uptime that one of several servers has told
+	mu       sync.Mutex // no other mutex is taken under it
+	servers  []restart.Server
+	shards   map[shardOfNode]*restart.Server
+	oldest   time.Duration // the highest uptime that one of several servers has told
+	hasLocal bool          // some server is on this machine
 
-	wasTold atomic.Bool // some server has told its life
+	wasTold atomic.Bool // some server has told its life; each renewal reads it, without mu
 }
 
 type shardOfNode struct {
@@ -106,7 +110,7 @@ func newLives(p restart.Policy, nodes int) *lives {
 	return &lives{servers: make([]restart.Server, nodes)}
 }
 
-// note records the life in which a node has answered. A lane calls it for every reply, because those of the slowest
+// NoteLife records the life in which a node has answered. A lane calls it for every reply, because those of the slowest
 // server may all come after their attempts have ended.
 func (all *lives) NoteLife(node int, life *store.Life) {
 	if all == nil || life == nil || node < 0 || node >= len(all.servers) {
@@ -117,11 +121,12 @@ func (all *lives) NoteLife(node int, life *store.Life) {
 	all.record(node, restart.Life(*life))
 }
 
-// record is note for a caller that holds mu.
+// record is NoteLife for a caller that holds mu.
 func (all *lives) record(node int, life restart.Life) *restart.Server {
 	server := all.server(node, life.Shard)
 	server.Note(life.ID)
 	all.wasTold.Store(true)
+	all.hasLocal = all.hasLocal || life.IsLocal
 	if len(all.servers) > 1 {
 		all.oldest = max(all.oldest, life.Uptime)
 	}
@@ -134,11 +139,11 @@ func (l *core) rivalsWait() bool { return l.lives != nil && (l.overRedis || l.li
 // ttlToWaitOut returns the TTL that decides how long an acquire waits after a restart.
 //
 // Nobody renews the mark of a tick. So if the mark outlives the wait, waiting would prevent no second run, and only skip jobs.
-func ttlToWaitOut(ctx context.Context, req *Request) time.Duration {
-	if req.Op == OpAcquire && req.TTL > defaults.LongestRestartWait && ctx.Value(markKey{}) != nil {
+func ttlToWaitOut(ctx context.Context, ttl time.Duration) time.Duration {
+	if ttl > defaults.LongestRestartWait && ctx.Value(markKey{}) != nil {
 		return 0
 	}
-	return req.TTL
+	return ttl
 }
 
 // needsPeers reports whether an answer to an acquire can be judged only after the others. That is so if its server is
@@ -154,25 +159,31 @@ func (all *lives) needsPeers(life *store.Life, ttl time.Duration) bool {
 
 // doubtAfterRestart turns the answer to an acquire into a failure, if its server may have forgotten a holder. That
 // includes a refusal: its cause is often another attempt that can't win either, and a free key must not be called held.
-func (l *core) doubtAfterRestart(r *Reply, ttl time.Duration) {
+func (l *core) doubtAfterRestart(ctx context.Context, r *Reply, ttl time.Duration) {
 	if l.lives == nil || r.Life == nil || r.Node < 0 || r.Node >= l.n {
 		return
 	}
-	if w := l.restartWaitFor(r.Node, restart.Life(*r.Life), ttl); w.left > 0 {
+	if w := l.restartWaitFor(ctx, r.Node, restart.Life(*r.Life), ttl); w.left > 0 {
 		r.Status = Failed
 		r.Err = w
 	}
 }
 
-func (l *core) restartWaitFor(node int, life restart.Life, ttl time.Duration) restartWait {
+// restartWaitFor returns what is left of a server's wait. It logs a warning if the TTL outlasts the wait.
+func (l *core) restartWaitFor(ctx context.Context, node int, life restart.Life, ttl time.Duration) restartWait {
+	waitedOut := ttlToWaitOut(ctx, ttl)
 	l.lives.mu.Lock()
 	server := l.lives.record(node, life)
-	if l.lives.oldest-max(life.Uptime, 0) > defaults.LongestRestartWait {
-		server.IsFarYounger = true
-	}
-	life.IsRestart = life.IsRestart || server.IsFarYounger
-	wait := server.Wait(l.restartWait, life, ttl)
+	server.CompareAge(life, l.lives.oldest)
+	wait := server.Wait(l.restartWait, life, waitedOut)
+	isNewRisk := server.NoteRisk(life, wait, ttl)
 	l.lives.mu.Unlock()
+	if isNewRisk {
+		const message = "the TTL outlasts the lock's wait after a start of Redis, so a lost key that is not renewed can give two holders: " +
+			"pass your longest TTL to WithRestartWait, or 0 if all servers have appendfsync always"
+		why := fmt.Errorf("the server started %v ago, and the TTL is %v (OncePerTick uses three ticks)", max(life.Uptime, 0), ttl)
+		l.warnOfStart(message, node, life, why)
+	}
 	if wait == 0 {
 		return restartWait{}
 	}
@@ -244,19 +255,25 @@ func (all *lives) shouldAsk(waits []restartWait, now time.Time) (should bool) {
 	return should
 }
 
-// warnOfRestartWait logs the Redis servers for which a call has to wait, so that it does not seem to hang. In a cluster it
-// names the shard. The run ID tells apart the starts of one server, and also the clients of Sentinel, which all have the
-// same name.
+// warnOfRestartWait logs the servers for which a call has to wait, so that it does not seem to hang.
 func (e *failure) warnOfRestartWait() {
-	l := e.tally.lock
-	if !e.waitsForRestart() || !l.overRedis {
+	if !e.waitsForRestart() {
 		return
 	}
 	for _, node := range e.tally.failures {
 		if w, isWait := errors.AsType[restartWait](node.Err); isWait {
-			name := cmp.Or(w.life.Shard, l.nodeName(node.Node))
-			redisnode.WarnOnce("lock waits after a start of Redis", fmt.Sprintf("%s (run ID %.8s)", name, w.life.ID), node.Err)
+			e.tally.lock.warnOfStart("lock waits after a start of Redis", node.Node, w.life, fmt.Errorf("%w; %s", w, restartAdvice))
 		}
+	}
+}
+
+// warnOfStart logs a message once for each start of a server. In a cluster it names the shard. The run ID tells apart the
+// starts of one server, and also the clients of Sentinel, which all have the same name.
+func (l *core) warnOfStart(message string, node int, life restart.Life, why error) {
+	// The servers behind another transport may be simulated, and each of thousands of runs would log their starts.
+	if _, hasRealServers := l.transport.(*transport.Transport); hasRealServers {
+		name := cmp.Or(life.Shard, l.nodeName(node))
+		redisnode.WarnOnce(message, fmt.Sprintf("%s (run ID %.8s)", name, life.ID), why)
 	}
 }
 

@@ -131,6 +131,7 @@ type Life = struct {
 	ID        string
 	Shard     string
 	Uptime    time.Duration
+	IsLocal   bool
 	IsRestart bool
 	IsDurable bool
 }

@@ -11,6 +11,9 @@
 //     thirds in reserve. It is also full while it is overbooked.
 //   - A few nested attempts pass even then, because their callers hold the capacity that they wait for.
 //   - An attempt that finds the servers silent tells those that wait, so an outage is reported in time.
+//
+// Redis renews a long lease as often as one of a minute. The lock then books it with a TTL of a minute, so that the
+// gate counts the real rate of renewals.
 package gate
 
 import (

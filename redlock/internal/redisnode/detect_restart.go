@@ -183,42 +183,58 @@ func (q *lifeQuery) learnLife(ctx context.Context, since time.Time) (*store.Life
 		q.noteSilence(err)
 		return nil, nil
 	}
-	isDate := life.Uptime > longestUptime
-	if server.shard == "" { // a shard's INFO may have been redirected to another, which is as old
-		server.life.limitUptime(life)
-	}
+	credible := server.life.credibleUptime(life)
 	if known != nil && known.ID == life.ID {
-		life.IsRestart, life.IsDurable = known.IsRestart, known.IsDurable
-		return life, nil
+		life.IsLocal, life.IsRestart, life.IsDurable = known.IsLocal, known.IsRestart, known.IsDurable
+	} else if life = q.learnNewLife(ctx, life, credible, text, since); life == nil {
+		return nil, nil
 	}
-
-	if isDate {
-		server.warnOfBlindness(errUptimeIsDate)
+	if !life.IsDurable { // a promoted replica really is older than the last answer of its primary
+		life.Uptime = credible
 	}
-	isYoung := life.Uptime < defaults.LongestRestartWait
-	if isYoung && server.shard != "" && server.isOtherThan(ctx, life.ID) {
-		return nil, nil // the key has been redirected, so the new ID proves no restart
-	}
-	life.IsRestart = life.IsRestart || known != nil || beganLongAfter(life, since) || isYoung && !server.isForDevelopment()
-	if isYoung && (life.IsRestart || isAboveZero(text, "aof_enabled")) { // its peers may yet show that it has restarted
-		life.IsDurable = server.isDurable(ctx, life.ID)
-	}
-	server.life.latest.Store(life)
 	return life, nil
 }
 
-// isForDevelopment reports whether a young server without a sign of a restart is taken for new. A server that has restarted
-// empty looks just like a new one, so elsewhere each is waited out.
-func (n *Node) isForDevelopment() bool {
+// learnNewLife completes a life whose run ID the client sees for the first time, and remembers it. Age is its credible
+// uptime, and info is the text of INFO. It returns nil if the answer has come from another server.
+func (q *lifeQuery) learnNewLife(ctx context.Context, life *store.Life, age time.Duration, info string, since time.Time) *store.Life {
+	server := q.server
+	if life.Uptime > longestUptime {
+		server.warnOfBlindness(errUptimeIsDate)
+	}
+	isYoung := age < defaults.LongestRestartWait
+	if isYoung && server.shard != "" && server.isOtherThan(ctx, life.ID) {
+		return nil // the key has been redirected, so the new ID proves no restart
+	}
+	life.IsLocal = server.isLocal()
+	life.IsRestart = life.IsRestart || q.known != nil || beganLongAfter(life, since)
+
+	// It takes a round trip to find out whether a server is durable, so ask only if that can spare a wait. A local server
+	// with an append-only file needs the answer too, because its peers may yet show that it has restarted.
+	if isYoung && (!life.IsLocal || life.IsRestart || isAboveZero(info, "aof_enabled")) {
+		life.IsDurable = server.isDurable(ctx, life.ID)
+	}
+	server.life.latest.Store(new(*life))
+	return life
+}
+
+// isLocal reports whether the client's options name a server on this machine. Those of a Sentinel client name no server.
+func (n *Node) isLocal() bool {
 	c, ok := n.client.(interface{ Options() *redis.Options })
 	return ok && isOnThisMachine(c.Options().Network, c.Options().Addr)
 }
 
 // isOnThisMachine judges an address by its text. It looks up no name.
 func isOnThisMachine(network, addr string) bool {
+	if network == "unix" {
+		return true
+	}
 	host, _, err := net.SplitHostPort(addr)
+	if err != nil {
+		return false
+	}
 	ip := net.ParseIP(host)
-	return network == "unix" || err == nil && (host == "" || host == "localhost" || ip.IsLoopback() || ip.IsUnspecified())
+	return host == "" || strings.EqualFold(host, "localhost") || ip.IsLoopback() || ip.IsUnspecified()
 }
 
 // beganLongAfter reports whether a server has started over a minute after its client's first lock was built. It is then
@@ -258,14 +274,19 @@ func (n *Node) warnOfBlindness(why error) {
 	WarnOnce(message, n.Name(), why)
 }
 
-// warnOfEviction reads the text of INFO, if that has the section on memory. Without a limit, a server evicts nothing.
+// warnOfEviction reads the text of INFO, which is "" if the server has refused all sections. Without a limit on its memory,
+// a server evicts nothing.
 func (n *Node) warnOfEviction(info string) {
 	policy := infoField(info, "maxmemory_policy")
-	if infoField(info, "used_memory") == "" || policy == "noeviction" || infoField(info, "maxmemory") == "0" {
+	if info == "" || policy == "noeviction" || infoField(info, "maxmemory") == "0" {
 		return
 	}
+	why := errors.New("maxmemory-policy is " + policy)
+	if policy == "" {
+		why = errors.New("INFO does not report maxmemory-policy, so that was not checked")
+	}
 	const message = "this server may evict a held lock when its memory is full, which gives two holders: use noeviction"
-	WarnOnce(message, n.Name(), errors.New("maxmemory-policy is "+cmp.Or(policy, "not in INFO, so it was not checked")))
+	WarnOnce(message, n.Name(), why)
 }
 
 // isCut reports whether a connection has failed, as opposed to a server or a hook that refuses a command.

@@ -25,35 +25,40 @@ type lifeCache struct {
 	latest atomic.Pointer[store.Life] // nil until the server has told its run ID
 	isMute atomic.Bool                // it will not tell it, because of an ACL, or because it is a proxy, a cluster or a fake
 
-	mu       sync.Mutex // guards the rest
-	id       string     // in the last answer
-	answered time.Time  // when that came, on the wall clock, which goes on while the machine sleeps
+	mu       sync.Mutex // guards the rest, which credibleUptime uses
+	id       string     // the run ID in the last answer
+	answered time.Time  // when that answer came, on the wall clock, which goes on while the machine sleeps
 	changed  time.Time  // when id last changed
-	doubted  time.Time  // when a life was first seen whose uptime can't be true; else zero
+	doubted  time.Time  // since when the server's uptime can't be true; zero if it can
 }
 
-// limitUptime handles a new run ID that claims to be older than the last answer of the old one. Its uptime is then false,
-// or another server has taken the address. Either way keys may be missing, so its age counts from its first answer.
-func (c *lifeCache) limitUptime(life *store.Life) {
-	if c.since.IsZero() {
-		return
+// credibleUptime notes an answer of the server, and returns its uptime, or less if that can't be true.
+//
+// Say that run ID a has answered 3 s ago, and now run ID b claims an uptime of a year. Either that uptime is false, or another
+// server has taken the address. Keys may be missing in both cases, so the age of b counts from now.
+func (c *lifeCache) credibleUptime(life *store.Life) time.Duration {
+	// A simulated server never lies. And the INFO of a shard may have been redirected to another shard, which is just as old.
+	if c.since.IsZero() || life.Shard != "" {
+		return life.Uptime
 	}
-	now := time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	now := time.Now()
 	if c.id != "" && c.id != life.ID {
-		switch {
-		case life.Uptime <= now.Sub(c.answered):
+		// A proxy may report another ID in each answer. If the wait began anew each time, it would never end.
+		keepsChanging := !c.doubted.IsZero() && now.Sub(c.changed) <= defaults.LongestRestartWait
+		if life.Uptime <= now.Sub(c.answered) {
 			c.doubted = time.Time{}
-		case c.doubted.IsZero() || now.Sub(c.changed) > defaults.LongestRestartWait: // a proxy may change it all the time
+		} else if !keepsChanging {
 			c.doubted = now
 		}
 		c.changed = now
 	}
 	c.id, c.answered = life.ID, now.Round(0)
-	if !c.doubted.IsZero() {
-		life.Uptime = min(life.Uptime, now.Sub(c.doubted))
+	if c.doubted.IsZero() {
+		return life.Uptime
 	}
+	return min(life.Uptime, now.Sub(c.doubted))
 }
 
 // lifeCaches has a *lifeCache for each client. The key is a weak pointer to the client's options, which a wrapper that

@@ -30,7 +30,7 @@ func (c *Cluster) Life(server int) *store.Life {
 	switch {
 	case s.life == nil || s.lifeBegan != booted:
 		s.life = &store.Life{ID: c.RunID(server, booted), Uptime: uptime, IsDurable: conf.Persistence == node.Always}
-		s.life.IsRestart = booted > 0 && conf.TellsStart // it is on another machine, so the lock needs no sign
+		s.life.IsRestart = s.hasLoadedKeys && conf.TellsStart
 		s.lifeBegan = booted
 	case s.life.Uptime != uptime:
 		older := *s.life // replies on their way have the other one
@@ -38,9 +38,4 @@ func (c *Cluster) Life(server int) *store.Life {
 		s.life = &older
 	}
 	return s.life
-}
-
-// HasLoadedKeys reports whether a server tells that its present life has begun with keys from a snapshot.
-func (c *Cluster) HasLoadedKeys(server int) bool {
-	return c.Servers[server].hasLoadedKeys && c.Scenario.Nodes[server].TellsStart
 }
