@@ -22,23 +22,20 @@ type tokenView struct{}
 func (tokenView) ClockOf(t simhook.Token) clockwork.Clock { return t.(Token).clock() }
 func (tokenView) DeadlineOf(t simhook.Token) time.Time    { return t.(Token).deadline() }
 
-func (tokenView) FirstLives(token simhook.Token) (runIDs []string, hasDefaultWait bool) {
+func (tokenView) WaitsOutRestarts(ctx context.Context, token simhook.Token, ttl time.Duration) bool {
 	s := token.(Token).state
-	if s == nil {
-		return nil, false
+	if s == nil || ttlToWaitOut(ctx, ttl) == 0 {
+		return false
 	}
 	s.mu.Lock()
 	l := s.lock
 	s.mu.Unlock()
-	if l == nil || l.restartWait.IsSet {
-		return nil, false
+	if l == nil || l.lives == nil {
+		return false
 	}
 	l.lives.mu.Lock()
 	defer l.lives.mu.Unlock()
-	for i := range l.lives.servers {
-		runIDs = append(runIDs, l.lives.servers[i].First())
-	}
-	return runIDs, true
+	return l.lives.wasTold.Load() && !l.lives.hasLocal
 }
 
 // transportConfig returns what the production transport may do on a clock.
