@@ -112,6 +112,8 @@ func (t *entryEstimates) wants(bare bool) bool {
 	switch {
 	case least.excused, least.margin == nil, bare && !t.hasBareMajority():
 		return true
+	case bare && !t.isConfirmed(): // a rival with a random backoff may have been late only in the seeds so far
+		return true
 	case t.lacksBareMajority() && t.isConfirmed():
 		return false
 	}

@@ -78,7 +78,7 @@ func (m *measurement) run() {
 }
 
 // measureSeed measures a baseline, and the same with a bare majority. A further seed needs only the baseline that has
-// had the least margin, once a bare majority has shown one.
+// had the least margin, once a bare majority has shown one and two seeds agree.
 func (m *measurement) measureSeed(b *baseline) {
 	open := slices.DeleteFunc(slices.Clone(m.entries), func(t *entryEstimates) bool { return !m.isOpen(t) })
 	wanted := func(bare bool) func(*entryEstimates) bool {
