@@ -30,7 +30,7 @@ func NewJudge(t *testing.T, w sim.Workload, opts ...sim.Option) judge.Judge {
 
 // Diagnose shrinks and explains a failure as Check does.
 func Diagnose(t *testing.T, s *search.Search, o *outcome.Outcome) diagnosis.Diagnosis {
-	c := check{reporter{t: t}, s, sim.Space{}, t.Context()}
+	c := check{reporter{t: t, invoked: invocationOf(t)}, s, sim.Space{}, t.Context()}
 	return diagnosis.OfSearch(s).Confirm(o).Diagnose(c.shrinkHere)
 }
 

@@ -9,11 +9,11 @@ import (
 )
 
 // startProgress returns nil in a worker, whose output is not shown.
-func startProgress(t *testing.T, verb string) *progress.Meter {
-	if ownOrder != nil {
+func (in invocation) startProgress(verb string) *progress.Meter {
+	if in.order != nil {
 		return nil
 	}
-	return progress.Start(verb, progress.ToTestOutput(t.Name(), testing.Verbose()))
+	return progress.Start(verb, progress.ToTestOutput(in.t.Name(), testing.Verbose()))
 }
 
 // showDiagnosis names the failure that is being shrunk, until the result is called.

@@ -110,7 +110,7 @@ func TestRunCountsItsFailedRuns(t *testing.T) {
 		cases++
 		Run(t, rt, sc, overlaps, Accept("two-holders"), AllowWarnings("always-accepted"))
 	})
-	if failed := propertyOf(t, true).coverage.FailedRuns; failed.All != cases || failed.Accepted != cases {
+	if failed := propertyOf(invocationOf(t), true).coverage.FailedRuns; failed.All != cases || failed.Accepted != cases {
 		t.Errorf("%d cases have failed, and the counts are %+v", cases, failed)
 	}
 }

@@ -4,8 +4,6 @@ package simtest
 // report has it only where the file is likely to be lost.
 
 import (
-	"os"
-
 	"driftlock/sim"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/text/exchange"
@@ -14,13 +12,10 @@ import (
 // maxPacked is the length of the longest packed scenario that a report prints. Logs often split longer lines.
 const maxPacked = 8000
 
-// isCI reports whether the test runs in a CI service. The common ones set this variable.
-func isCI() bool { return os.Getenv("CI") != "" }
-
 // packedRowOfFile returns the packedRow of a saved failure, or "" outside of CI. It packs the file and not the run, because
 // only the file is sure to have the values that a property has drawn.
 func (r reporter) packedRowOfFile(o *outcome.Outcome, file string) string {
-	if !isCI() {
+	if !r.invoked.isCI {
 		return ""
 	}
 	sc, err := load(file)
@@ -32,7 +27,7 @@ func (r reporter) packedRowOfFile(o *outcome.Outcome, file string) string {
 
 // packedRow returns the command that replays a failure, whose file has or would have the scenario sc.
 func (r reporter) packedRow(o *outcome.Outcome, sc sim.Scenario) string {
-	if isAsked(r.t) || r.isExpected {
+	if r.invoked.isAsked || r.isExpected {
 		return ""
 	}
 	packed := exchange.Pack(sc)

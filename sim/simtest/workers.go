@@ -29,17 +29,6 @@ type order struct {
 	Start start
 }
 
-// ownOrder is nil unless this process is a worker. The variable is unset, so that a process which a worker starts is no worker.
-var ownOrder *order
-
-func init() {
-	text := os.Getenv(workerVariable)
-	if text == "" || json.Unmarshal([]byte(text), &ownOrder) != nil {
-		return
-	}
-	os.Unsetenv(workerVariable)
-}
-
 // A workerGroup is what the processes of one search share: a folder with their records, and with a claim for each failure, so that
 // only one of them shrinks it. The methods do for nil what a search does alone.
 type workerGroup struct {
@@ -142,7 +131,7 @@ const newsEvery = 200 * time.Millisecond
 func (s *searcher) tell(headline string) {
 	s.t.Helper()
 	headline, _, _ = strings.Cut(headline, "\n")
-	if ownOrder != nil {
+	if s.invoked.order != nil {
 		file := filepath.Join(s.group.folder, fmt.Sprintf("%d-%d.news", s.Shard.Index, len(s.Result.Failures)))
 		_ = os.WriteFile(file, fmt.Appendf(nil, "worker %v has found: %s", s.Shard, headline), 0o666) // the record has it too
 	} else if s.how.time > 0 {
@@ -152,7 +141,7 @@ func (s *searcher) tell(headline string) {
 
 // showNews prints what workers have told since the last call.
 func (s *searcher) showNews() {
-	if s.group == nil || ownOrder != nil || time.Since(s.group.lastRead) < newsEvery {
+	if s.group == nil || s.invoked.order != nil || time.Since(s.group.lastRead) < newsEvery {
 		return
 	}
 	s.group.lastRead = time.Now()
@@ -248,11 +237,11 @@ func (s *searcher) standIn(shard job.Shard) *checkjob.Result {
 // workForParent is Check in a worker. It ends the test if this is the call that is meant. Only the record counts, because
 // what the test does besides may well fail without the other calls.
 func (c *check) workForParent(how searchFlags) {
-	if ownOrder.Test != c.t.Name() || ownOrder.Call != c.nthCheck {
+	if c.invoked.order.Test != c.t.Name() || c.invoked.order.Call != c.nthCheck {
 		return
 	}
 	how.workers = 0 // the worker has the flags of its parent
-	s := c.newSearcher(how, ownOrder.Start)
+	s := c.newSearcher(how, c.invoked.order.Start)
 	s.group = &workerGroup{folder: how.records, goesOn: how.time > 0}
 	s.file.IsTemporary = true
 	if c.t.Failed() { // then it would not notice that the code fails it
