@@ -61,3 +61,15 @@ func TestSideOfACutHasALimit(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestSpeedHasNoExponent(t *testing.T) {
+	for want, rate := range map[string]clock.Rate{
+		"1000 ppm fast": clock.Ratio(10_009_999, 10_000_000),
+		"0.11 % slow":   (-1100 * clock.PPM).Rate(),
+		"1100 % fast":   clock.Ratio(12, 1),
+	} {
+		if got := Speed(rate); got != want {
+			t.Errorf("%v: got %q, want %q", rate, got, want)
+		}
+	}
+}

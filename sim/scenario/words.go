@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
 	"driftlock/clock"
@@ -42,7 +43,15 @@ func Speed(r clock.Rate) string {
 		percent, word = -percent, "slow"
 	}
 	if percent < 0.1 {
-		return fmt.Sprintf("%.3g ppm %s", percent*1e4, word) // Not simulated: the same.
+		return threeDigits(percent*1e4) + " ppm " + word // Not simulated: the same.
 	}
-	return fmt.Sprintf("%.3g %% %s", percent, word)
+	return threeDigits(percent) + " % " + word
+}
+
+// threeDigits rounds a number, and writes it without an exponent.
+//
+// Not simulated: only people read it.
+func threeDigits(x float64) string {
+	rounded, _ := strconv.ParseFloat(fmt.Sprintf("%.3g", x), 64)
+	return strconv.FormatFloat(rounded, 'f', -1, 64)
 }

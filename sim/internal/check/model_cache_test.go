@@ -183,7 +183,7 @@ func TestReportNamesTheHiddenRetryAndTheLoggedError(t *testing.T) {
 	}))
 	o := j.Try(sc, judge.How{Inspect: true})
 	result{failed: o.Failed(), text: report.Of(o, "here", diagnosis.New(j).Explain(o))}.
-		fails(t, "INCR at model_cache_test.go.* executed it twice.* MaxRetries: -1", "Logs: .* error: too many")
+		fails(t, "INCR at model_cache_test.go.* executed it twice", "Logs: .* error: too many")
 }
 
 func TestEachKindOfActionGetsItsConflicts(t *testing.T) {

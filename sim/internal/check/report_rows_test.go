@@ -74,7 +74,7 @@ func TestRetryHintNeedsARunThatPassesWithoutTheRetry(t *testing.T) {
 		}))
 	}
 	failsIf(func(n int64, _ time.Duration) bool { return n > 1 }).fails(t, "executed it twice")
-	failsIf(func(_ int64, took time.Duration) bool { return took > time.Second }).fails(t, "Cause: the reply", "!MaxRetries")
+	failsIf(func(_ int64, took time.Duration) bool { return took > time.Second }).fails(t, "Cause: the reply", "!safe to repeat")
 
 	// The first attempt undoes the DEL, with or without a retry.
 	sc.Aimed = []scenario.Aimed{{Kind: scenario.LateRequest, On: "c1", Call: "INCR", For: 30 * second}}
@@ -85,7 +85,7 @@ func TestRetryHintNeedsARunThatPassesWithoutTheRetry(t *testing.T) {
 		if p.Sleep(40 * time.Second); rdb.Exists(p.Context(), "n").Val() == 1 {
 			p.Fatalf("n is back")
 		}
-	})).fails(t, "arrived 30s late", "!MaxRetries")
+	})).fails(t, "arrived 30s late", "!safe to repeat")
 }
 
 func TestCallWithADeadlineIsNotToldToGetOne(t *testing.T) {

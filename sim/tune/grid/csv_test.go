@@ -29,3 +29,14 @@ func TestCSVHasNoFormulas(t *testing.T) {
 		}
 	}
 }
+
+func TestCSVHeaderHasNoControlCharacters(t *testing.T) {
+	g := Grid{Cells: []Cell{{Counts: map[string]int{"sold\x1b[2J\n::error::x": 1}}}}
+	var text bytes.Buffer
+	if err := g.WriteCSV(&text); err != nil {
+		t.Fatal(err)
+	}
+	if want := `reached:sold\x1b[2J\n`; !bytes.Contains(text.Bytes(), []byte(want)) {
+		t.Errorf("got %q, want a column that begins with %s", &text, want)
+	}
+}

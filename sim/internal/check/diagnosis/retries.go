@@ -14,7 +14,7 @@ import (
 )
 
 // retryAdvice names a command that took effect twice before a check of the test failed, if the run passes without the
-// retries. Otherwise it returns "".
+// retries. Otherwise it returns "". It names no option of the client, because a run doesn't show who has made the retry.
 func (d Diagnoser) retryAdvice(b *budget, o *outcome.Outcome) string {
 	if o.Kind != outcome.Fatal && !o.FailsCheck() {
 		return ""
@@ -27,7 +27,7 @@ func (d Diagnoser) retryAdvice(b *budget, o *outcome.Outcome) string {
 		return ""
 	}
 	return fmt.Sprintf("make the %s%s safe to repeat: Redis has executed it twice. go-redis sends a command again after a timeout "+
-		"or a broken connection, and hides that, unless its options have MaxRetries: -1", r.Name, prose.If(r.Site != "", " at "+r.Site))
+		"or a broken connection, and hides that", r.Name, prose.If(r.Site != "", " at "+r.Site))
 }
 
 // passesWithoutRepeats loses each retry of a command, so that its sender gets an error, as it would without retries. The first

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"driftlock/sim/internal/run/callinfo"
 	"driftlock/sim/internal/run/event"
@@ -99,6 +100,14 @@ var number = regexp.MustCompile(`\d+(\.\d+)?`)
 // Shape returns what log lines have in common that differ only in numbers.
 func Shape(text string) string { return number.ReplaceAllLiteralString(text, "0") }
 
+// longestWaitForRetry is enough for the default backoff of go-redis, and for the round trips that open a new connection. The same
+// command after a longer wait is probably a new one, such as the next heartbeat.
+func (c *Timeline) longestWaitForRetry() int64 {
+	const backoff, roundTrips = 100 * time.Millisecond, 5
+	request, reply := c.h.Scenario.Network.Request.Delay, c.h.Scenario.Network.Reply.Delay
+	return int64(backoff) + roundTrips*int64(max(request.Min, request.Mean, request.Max)+max(reply.Min, reply.Mean, reply.Max))
+}
+
 // Repeated returns a decisive Redis write that its sender has sent again for lack of a reply, and that the server has executed
 // both times. It returns nil if there is none.
 func (c *Timeline) Repeated() *Request {
@@ -109,7 +118,8 @@ func (c *Timeline) Repeated() *Request {
 		}
 		again := k.retry(r)
 		isSameCall := again != nil && again.For == r.For && again.Where() == r.Where()
-		if isSameCall && again.Served.Happened() && (r.Writes || again.Writes) {
+		isRetry := isSameCall && again.At-r.Trip.Failed.At <= c.longestWaitForRetry()
+		if isRetry && again.Served.Happened() && (r.Writes || again.Writes) {
 			return r
 		}
 	}

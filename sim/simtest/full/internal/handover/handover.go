@@ -125,7 +125,7 @@ func announceBuild(typed cmdline.Arguments, isRebuild bool) {
 // leeway is how long after -timeout the go command lets a test binary live, less some time for a message.
 const leeway = 55 * time.Second
 
-var errTimeout = errors.New("the build for full simulation has used up -timeout, so no test has run")
+var errTimeout = errors.New("the build for full simulation has taken over half of -timeout, so no test has run")
 
 // usualTimeout is the default of go test. A first build may outlast it, so no advice is that short.
 const usualTimeout = 10 * time.Minute
