@@ -32,9 +32,12 @@ import "time"
 // handover, pass a time that is not in the future, such as the zero Time.
 //
 // A machine backs no rival while it is paused or down. But a client that starts again has forgotten its promise. If your
-// code waits after each start, or reads its promise from a disk, say so at the top of the workload:
+// code backs nobody after each start, or reads its promise from a disk, say so at the top of the workload:
 //
 //	p.Promises("leader", "", p.WallClock().Now().Add(lease)) // it backs nobody at first
+//
+// That first call must come before any wait, because the simulator counts the voter as free until then. Otherwise a peer
+// that takes 50 ms to start fails with a gap of 50 ms. A later call can replace the promise, for example with the one on disk.
 //
 // # In a fake
 //
@@ -50,5 +53,8 @@ import "time"
 //
 // In [Service], simtest.Check and simtest.Property cut the holder off right after a promise, while its clock is as slow and
 // the others are as fast as the space allows. Some of those runs also restart the voters, step the clocks, or delay the
-// replies. Check takes the drift margin from them, unless the work is a critical section that is shorter than the space's TTL.
+// replies. Check takes the drift margin from them, unless the work is a critical section that ends within half of
+// the space's TTL. In a space that never cuts a client off from its peers, a search fails with the warning no-partition.
+//
+// docs/peers.md has a complete example.
 func (p *Process) Promises(key, to string, until time.Time) { p.engine().Promises(key, to, until) }

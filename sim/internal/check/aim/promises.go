@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/drawn"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/check/coverage/ledger"
@@ -28,6 +27,8 @@ type lapse struct {
 	key        string
 	holder     int
 	at, length clock.Duration
+	delay      clock.Duration // of the replies, with the hardship lateReplies
+	lacksDrift bool           // see noteUntriedDrift
 }
 
 // A hardship is what else happens in a lapse.
@@ -50,6 +51,7 @@ func lapsesOf(r *outcome.Outcome) (list []lapse) {
 			continue
 		}
 		l := lapse{run: r, key: h.Text(e.Key), at: clock.Duration(e.At + 1), length: clock.Duration(event.PromisedFor(e))}
+		l.delay = l.length / 4
 		l.holder = slices.IndexFunc(r.Scenario.Clients, func(c scenario.Client) bool { return c.Name == h.Text(e.Owner) })
 		isNew := len(list) == 0 || list[len(list)-1] != l
 		if isNew && l.holder >= 0 && l.holder != int(e.Client) && slices.ContainsFunc(leases, l.ends) {
@@ -69,83 +71,57 @@ func (l lapse) ends(lease verdict.Lease) bool {
 func (l lapse) scenario(sp space.Space, with hardship) (_ scenario.Scenario, ok bool) {
 	editor, sc := target.NewEditor(sp), l.run.Scenario.Clone()
 	sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return f.At >= l.at })
-	lasts := 2*l.length + sc.ClockBound.Stop
+	clocks, voters := space.LeaseClocksIn(sp, &sc), l.voters()
+	// A margin includes the steps of a server only if the test has said how large they are.
+	if isOnServer := slices.Min(voters) < len(sc.Nodes); isOnServer && (with == steppedClocks || sp.Settings().Step != nil) {
+		clocks = clocks.WithServerSteps(sp, sc.Lock, l.length)
+	}
+	if l.lacksDrift {
+		clocks.Drift = 0
+	}
+	lasts := 2*l.length + clocks.Stop
 	cut := target.Isolation(&sc, l.holder, l.at, l.at+lasts, nil)
 	cut.OneWay = true // the grants still arrive
 	if sc, ok = editor.WithCuts(sc, cut); !ok {
 		return sc, false
 	}
+
+	// add keeps a change if the space allows it, and reports whether it does.
 	add := func(changed scenario.Scenario, isAllowed bool) bool {
 		if isAllowed {
 			sc = changed
 		}
 		return isAllowed
 	}
-	holder, drift := sc.Clients[l.holder].Name, space.DriftIn(sp, &sc)
-	if sc.ClockBound.DriftPPM == 0 { // without a Drift, one clock may have all of it, and advice must cover that
-		sc.ClockBound.DriftPPM = int64(2 * drift / clock.PPM)
-	}
-	add(editor.WithFaults(sc, worstRates(&sc, holder, drift, l.at, lasts)...))
-	has := func(kind, on string) bool {
-		return slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.Kind == kind && f.On == on })
-	}
-	if stop := sc.ClockBound.Stop; stop > 0 && !has(fault.Blackout, holder) {
-		add(editor.WithFaults(sc, scenario.Fault{Kind: fault.Blackout, On: holder, At: l.at, For: stop}))
-	}
-	jump, voters := sc.ClockBound.Jump, l.voters()
-	if spare := spareForSteps(sp, &sc, drift); spare > 0 && slices.Min(voters) < len(sc.Nodes) {
-		sc.ClockBound.Jump = sc.Lock.TTL - sc.Lock.Trust(sc.Lock.TTL) // a server without drift may step so far
-		if with == steppedClocks {
-			jump = spare
+	add(editor.Admit(sc, func(sc *scenario.Scenario) {
+		*sc = space.WithLeaseClocks(sp, *sc, clocks, sc.Clients[l.holder].Name, l.at, lasts)
+	}))
+	var peers []int // the other clients and hosts among the voters
+	for _, voter := range voters {
+		if client := voter - sc.PlaceOf(0); client >= 0 && client != l.holder {
+			peers = append(peers, client)
 		}
 	}
 	ok = with == onlyDrift
-	for _, voter := range voters {
-		switch client := voter - sc.PlaceOf(0); {
-		case client < 0 && jump > 0 && !has(fault.Step, sc.Place(voter)):
-			add(editor.WithFaults(sc, scenario.Fault{Kind: fault.Step, On: sc.Place(voter), At: l.at, By: jump}))
-		case client < 0 || client == l.holder:
-		case with == restarts && editor.MayRestart(sc.Clients[client]):
-			crash := scenario.Fault{Kind: fault.Crash, On: sc.Place(voter), At: l.at + l.length/40, For: l.length / 40}
-			ok = add(editor.WithFaults(sc, crash)) || ok
-		case with == steppedClocks:
-			add(editor.WithStep(sc, client, l.at, l.length))
-		}
-	}
 	switch with {
-	case steppedClocks:
-		ok = add(editor.WithStep(sc, l.holder, l.at, -l.length))
 	case lateReplies:
 		for _, t := range l.requests() {
-			ok = add(editor.WithAimed(sc, &t, fault.LateReply, l.length/4)) || ok
+			ok = add(editor.WithAimed(sc, &t, fault.LateReply, l.delay)) || ok
 		}
+	case restarts:
+		for _, peer := range peers {
+			crash := scenario.Fault{Kind: fault.Crash, On: sc.Clients[peer].Name, At: l.at + l.length/40, For: l.length / 40}
+			if editor.MayRestart(sc.Clients[peer]) {
+				ok = add(editor.WithFaults(sc, crash)) || ok
+			}
+		}
+	case steppedClocks:
+		for _, peer := range peers {
+			add(editor.WithStep(sc, peer, l.at, l.length))
+		}
+		ok = add(editor.WithStep(sc, l.holder, l.at, -l.length)) || clocks.Jump > 0
 	}
 	return sc, ok
-}
-
-// spareForSteps returns how far a server's clock may step in a space without a Step. That is what drift leaves of the allowance
-// of the scenario's lock.
-func spareForSteps(sp space.Space, sc *scenario.Scenario, drift clock.Drift) clock.Duration {
-	if settings := sp.Settings(); settings.Step != nil || !settings.Allows(fault.Step) {
-		return 0
-	}
-	trusted := drift.Rate().Elapsed((-drift).Rate().Reached(int64(sc.Lock.Trust(sc.Lock.TTL)))) // on the server's clock
-	return sc.Lock.TTL - clock.Duration(trusted) - clock.Duration(arith.ExpiryRounding)
-}
-
-// worstRates returns the faults with which one clock is slow for a while, and all others are fast.
-func worstRates(sc *scenario.Scenario, slow string, drift clock.Drift, at, lasts clock.Duration) (faults []scenario.Fault) {
-	clients, places := sc.Machines()
-	for i, name := range slices.Concat(clients, places[:len(sc.Nodes)]) {
-		f := scenario.Fault{Kind: fault.Rate, On: name, At: at, For: lasts, Rate: drift.Rate()}
-		if name == slow {
-			f.Rate = (-drift).Rate()
-		}
-		if isUser := i < len(clients) && sc.Clients[i].User; drift > 0 && !isUser {
-			faults = append(faults, f)
-		}
-	}
-	return faults
 }
 
 // voters returns the places of the machines that grant the lease.
@@ -178,18 +154,19 @@ func DrawLapse(sp space.Space, r *outcome.Outcome) (_ scenario.Scenario, ok bool
 	}
 	latest := choice.Int("latest lapse", 0, int64(len(lapses)-1)) // early ones are likelier, because they make shorter reports
 	l := lapses[choice.Int("lapse", 0, latest)]
+	l.delay = l.length >> choice.Int("delay", 1, 5) // a long delay may only make the request time out
 	if sc, ok := l.scenario(sp, hardship(choice.Int("hardship", 0, int64(hardships-1)))); ok {
 		return sc, true
 	}
 	return l.scenario(sp, onlyDrift)
 }
 
-// seePromises plans the lapses of each new family of leases in a calm run. The end of a brief section does not show when its
-// holder would have stopped, so that is left to package margin.
+// seePromises plans the lapses of each new family of leases in a calm run. A section that ends within half of a TTL does not
+// show when its holder would have stopped, so that is left to package margin.
 func (s *Strategy) seePromises(r *outcome.Outcome) {
 	for _, l := range verdict.PromisedLeases(&r.Verdict) {
 		family := target.Family(l.Key)
-		isBrief := !hasDeadline(l) && l.TrustEnds-l.Granted <= int64(r.Scenario.Lock.TTL)
+		isBrief := !hasDeadline(l) && l.TrustEnds-l.Granted <= int64(r.Scenario.Lock.TTL/2)
 		if isBrief || s.work.promised[family] {
 			continue
 		}
@@ -208,6 +185,7 @@ const mostLapses = 3
 // measureLapses tries the lapses of a run with the fewest machines and of one with the most, and notes their least margin.
 func (s *Strategy) measureLapses(e *ledger.Entry, inputs drawn.Inputs) ledger.Reason {
 	why := ledger.NoCalmWork
+	var worst lapse // that has shown the margin
 	for n, machines := range []int64{2, scenario.MaxMachines} {
 		sc := s.withoutLatency(s.withWorstClocks(space.Clocks{}, machines))
 		sc.Seed, sc.Inputs = uint64(n+1), inputs
@@ -218,35 +196,100 @@ func (s *Strategy) measureLapses(e *ledger.Entry, inputs drawn.Inputs) ledger.Re
 		lapses := slices.DeleteFunc(lapsesOf(calm), func(l lapse) bool { return target.Family(l.key) != target.Family(e.Name) })
 		for _, l := range lapses[:min(len(lapses), mostLapses)] {
 			why = ledger.NoOutage
-			for with := range hardships {
-				isForMargin := with <= lateReplies // as in package margin, steps and restarts don't count
-				if s.lab.Status() != target.Searching {
-					return ledger.OutOfTime
-				} else if !isForMargin && s.OnlyMargin {
-					continue
-				}
-				if r := s.try(l.scenario(s.Space, with)); r != nil && isForMargin {
-					l.lowerMargin(e, r)
-				}
+			before := e.Margin
+			if !s.tryLapse(e, l) {
+				return ledger.OutOfTime
+			}
+			if e.Margin != before {
+				worst = l
 			}
 		}
 	}
 	if e.Margin != nil {
+		s.noteUntriedDrift(e.Margin, worst)
 		e.State = ledger.Measured
 	}
 	return why
 }
 
-// lowerMargin notes the margin that the run of a lapse shows, if it is the least so far.
-func (l lapse) lowerMargin(e *ledger.Entry, r *outcome.Outcome) {
+// tryLapse runs a lapse with each hardship, and lowers the margin of an entry. It returns false if the search has ended first.
+func (s *Strategy) tryLapse(e *ledger.Entry, l lapse) (isDone bool) {
+	try := func(with hardship) bool {
+		if s.lab.Status() != target.Searching {
+			return false
+		}
+		r := s.try(l.scenario(s.Space, with))
+		if isForMargin := with == onlyDrift || with == lateReplies; isForMargin && r != nil { // as in package margin
+			l.lowerMargin(e, r)
+		}
+		return true
+	}
+	if !try(onlyDrift) || !try(lateReplies) {
+		return false
+	}
+	// A holder that counts from the reply fails once that is later than its margin. A longer delay may only make it give up.
+	if e.Margin != nil && e.Margin.Is >= 0 {
+		l.delay = e.Margin.Is + l.length/1000
+		if !try(lateReplies) {
+			return false
+		}
+	}
+	return s.OnlyMargin || try(restarts) && try(steppedClocks)
+}
+
+// closestLease returns the lease with the least margin in the run of a lapse, and the end of its holder's trust. The lease is
+// nil if none rests on the lapse's promise.
+func (l lapse) closestLease(r *outcome.Outcome) (closest *verdict.Lease, trustEnds int64) {
 	for _, lease := range verdict.PromisedLeases(&r.Verdict) {
 		ends := lease.TrustEnds
 		if hasDeadline(lease) {
 			ends = lease.Deadline // the holder might have gone on until then
 		}
-		is := clock.Duration(lease.ExclusionEnds - ends)
-		if l.ends(lease) && lease.ExclusionEnds != scenario.Never && (e.Margin == nil || is < e.Margin.Is) {
-			e.Margin = &ledger.Margin{Is: is, Lease: l.length, In: r.Scenario, Holder: l.holder, Work: e.Name, Unfenced: true, IsPromised: true}
+		isCloser := closest == nil || lease.ExclusionEnds-ends < closest.ExclusionEnds-trustEnds
+		if l.ends(lease) && lease.ExclusionEnds != scenario.Never && isCloser {
+			closest, trustEnds = &lease, ends
 		}
+	}
+	return closest, trustEnds
+}
+
+// lowerMargin notes the margin that the run of a lapse shows, if it is the least so far.
+func (l lapse) lowerMargin(e *ledger.Entry, r *outcome.Outcome) {
+	lease, trustEnds := l.closestLease(r)
+	if lease == nil {
+		return
+	}
+	if is := clock.Duration(lease.ExclusionEnds - trustEnds); e.Margin == nil || is < e.Margin.Is {
+		e.Margin = &ledger.Margin{Is: is, Lease: l.length, In: r.Scenario, Holder: l.holder, Work: e.Name, Unfenced: true, IsPromised: true}
+	}
+}
+
+// noteUntriedDrift finds out whether the code counts on package time, which does not drift in basic simulation. It runs a lapse
+// with and without drift. If the holder's trust or the promises end at the same instant in both, they have ignored the drift.
+func (s *Strategy) noteUntriedDrift(m *ledger.Margin, l lapse) {
+	clocks := space.LeaseClocksIn(s.Space, &l.run.Scenario)
+	if s.OnMachines || clocks.Drift == 0 {
+		return
+	}
+	drifting := s.try(l.scenario(s.Space, onlyDrift))
+	l.lacksDrift = true
+	exact := s.try(l.scenario(s.Space, onlyDrift))
+	if drifting == nil || exact == nil {
+		return
+	}
+	lease, trustEnds := l.closestLease(drifting)
+	exactLease, exactTrustEnds := l.closestLease(exact)
+	if lease == nil || exactLease == nil {
+		return
+	}
+	holderFollows, votersFollow := trustEnds != exactTrustEnds, lease.ExclusionEnds != exactLease.ExclusionEnds
+	m.FollowsClock = holderFollows && votersFollow
+	if holderFollows {
+		return
+	}
+	// Each of the two sides takes about half of what the drift needs.
+	m.UntriedDrift = space.LeaseClocks{Drift: clocks.Drift, Limit: clocks.Limit}.Allowance(l.length)
+	if votersFollow {
+		m.UntriedDrift /= 2
 	}
 }

@@ -25,3 +25,6 @@ func (s *Search) challengePromises(passed *outcome.Outcome) (failure *outcome.Ou
 	}
 	return failure
 }
+
+// DrawnSpace returns the space from which the search draws its scenarios, which fits what it has learned about the code.
+func (s *Search) DrawnSpace() space.Space { return s.fitted() }

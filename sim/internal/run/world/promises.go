@@ -13,9 +13,7 @@ import (
 func (p *Process) Promises(key, to string, until time.Time) {
 	w := p.w
 	if clients, _ := w.Scenario.Machines(); to != "" && !slices.Contains(clients, to) {
-		why := fmt.Sprintf(`p.Promises(%q, %q): there is no such client: pass one of %q, or "" for nobody`, key, to, clients)
-		w.rules.Misused(why)
-		w.driver.Fail(p, why)
+		p.Misused(fmt.Sprintf(`p.Promises(%q, %.60q): there is no such client: pass one of %q, or "" for nobody`, key, to, clients))
 		return
 	}
 	e := history.Event{Kind: history.Promised, Value: math.MinInt64}
