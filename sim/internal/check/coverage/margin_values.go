@@ -13,12 +13,12 @@ import (
 // valueOf returns the margin that the entries of one piece of work show. If they are incomplete, the least gap is still worth
 // knowing if it is negative, if it only differs from seed to seed, or if it includes all retries of the holder
 // or the wait of a rival.
-func valueOf(work string, l *ledger.Ledger) grid.Margin {
+func (c *Coverage) valueOf(work string, l *ledger.Ledger) grid.Margin {
 	value := grid.Margin{Work: work}
 	isBounded := true
 	for _, e := range l.Unmeasured() {
 		if isBounded {
-			value.Reason = whyAndCure(e.Reason)
+			value.Reason = whyAndCure(e.Reason) + c.promisesCure(e)
 		}
 		bounded := []ledger.Reason{ledger.Varies, ledger.Retries, ledger.OnSchedule, ledger.Diverted}
 		isBounded = isBounded && slices.Contains(bounded, e.Reason)
@@ -44,7 +44,7 @@ func (c *Coverage) Margins() (margins []grid.Margin) {
 	work := c.workEntries()
 	for _, name := range distinct(work, func(e *ledger.Entry) string { return e.Name }) {
 		own := slices.DeleteFunc(slices.Clone(work), func(e *ledger.Entry) bool { return e.Name != name })
-		margins = append(margins, valueOf(name, &ledger.Ledger{Entries: own}))
+		margins = append(margins, c.valueOf(name, &ledger.Ledger{Entries: own}))
 	}
 	return margins
 }

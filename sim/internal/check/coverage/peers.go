@@ -1,0 +1,114 @@
+package coverage
+
+import (
+	"slices"
+
+	"driftlock/sim/internal/base/prose"
+	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/outcome/target"
+	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/network"
+	"driftlock/sim/scenario"
+)
+
+// This file says what a pass has not shown about a lease that is no key in Redis, and when Process.Promises would show it.
+
+var peerAnalyzer = analyzer{add: (*Coverage).addPeers, warnings: (*Coverage).partitionWarnings}
+
+// peerUse is of random and aimed runs. It leaves out the requests of users.
+type peerUse struct {
+	CallsPeers bool `json:"calls_peers,omitzero"` // a client has sent something to another client
+	CallsFakes bool `json:"calls_fakes,omitzero"` // or to a fake, or to a host that is no store
+	CallsStore bool `json:"calls_store,omitzero"` // or to Redis or a store
+	HasVoters  bool `json:"has_voters,omitzero"`  // p.Promises was called outside of a fake
+
+	KeepsPeersLinked bool `json:"keeps_peers_linked,omitzero"` // a scenario is from a space that never parts two clients
+	HasPartedPeers   bool `json:"parted_peers,omitzero"`       // a scenario has parted two, if only by an edit
+
+	isInSuite bool // Setup has that only after a random run, and a sweep of margins makes none
+}
+
+func (c *peerUse) addPeers(r run) {
+	h := r.History
+	if h == nil || !r.HasWorkload {
+		return
+	}
+	c.isInSuite = r.Config.Suite.IsSet
+	for i := range h.Calls {
+		c.addCall(h, &h.Calls[i])
+	}
+	for _, p := range r.Verdict.Promises {
+		c.HasVoters = c.HasVoters || p.Node >= len(h.Scenario.Nodes)
+	}
+	if !c.CallsPeers && !c.HasVoters {
+		return
+	}
+	if sp := r.anySpace(); sp != nil && !(sp.IsService && sp.Allows("partition")) {
+		c.KeepsPeersLinked = true
+		c.HasPartedPeers = c.HasPartedPeers || partsPeers(&r.Scenario)
+	}
+}
+
+func (c *peerUse) addCall(h *history.History, call *history.Call) {
+	caller := &h.Scenario.Clients[call.Client]
+	if !event.IsRequest(call) || caller.User || event.StaysOnMachine(h, call) {
+		return
+	}
+	switch {
+	case event.IsToFake(call):
+		c.CallsFakes = true
+	case !call.ToPeer || event.IsToStore(h, call):
+		c.CallsStore = true
+	case event.Callee(h, call).Host:
+		c.CallsFakes = true
+	case !caller.Host:
+		c.CallsPeers = true
+	}
+}
+
+// partsPeers reports whether a scenario has a partition between two clients that are no hosts.
+func partsPeers(sc *scenario.Scenario) bool {
+	isPeer := func(name string) bool {
+		return slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool { return c.Name == name && !c.Host })
+	}
+	return slices.ContainsFunc(sc.Network.Cuts, func(cut network.Cut) bool {
+		return slices.ContainsFunc(cut.From, isPeer) && slices.ContainsFunc(cut.To, isPeer)
+	})
+}
+
+// lacksPartition reports whether the clients grant each other a lease, and no holder was ever cut off from its voters.
+func (c *Coverage) lacksPartition() bool {
+	restsOnPeers := c.CallsPeers && !c.CallsFakes && !c.CallsStore && (c.HasMarks() || c.UsesHolds)
+	return (c.HasVoters || restsOnPeers) && c.KeepsPeersLinked && !c.HasPartedPeers && !c.IsInSuite
+}
+
+func (c *Coverage) partitionWarnings() (w Warnings) {
+	cure := "Start from the space sim.Service() instead, with Nodes(0, 0) if the code needs no server, and keep your other settings."
+	if c.Service {
+		cure = `Add With("partition") to the space.`
+	}
+	w.AddIf(c.lacksPartition(), rules.NoPartition, "This space never cuts a client off from its peers. So a holder may always renew "+
+		"its lease in time, and a lease without any allowance for drift could pass. %s", cure)
+	return w
+}
+
+// promisesCure returns a sentence, after a full stop, if p.Promises would give the margin that an entry lacks. Otherwise it returns "".
+func (c *Coverage) promisesCure(e *ledger.Entry) string {
+	mayHaveVoters := c.CallsPeers || c.CallsFakes && !c.CallsStore
+	needsOtherTest := []ledger.Reason{
+		ledger.OutOfTime, ledger.BeyondSize, ledger.NoRivals, ledger.NoOutage, ledger.Shared, ledger.DoneOnce, ledger.NeverExpires,
+	}
+	if !mayHaveVoters || c.isInSuite || c.IsInSuite || e.State != ledger.Skipped || slices.Contains(needsOtherTest, e.Reason) {
+		return ""
+	}
+	if _, isPromised := c.Promised[target.Family(e.Name)]; isPromised {
+		return prose.If(e.Reason != ledger.NoCalmWork, ". To get the margin from p.Promises, state the holder's deadline with p.Holds")
+	}
+	grantor := "a fake or a host grants"
+	if c.CallsPeers {
+		grantor = "peers grant"
+	}
+	return ". If " + grantor + " the lease, report each grant with p.Promises, which gives the exact margin: see docs/peers.md"
+}
