@@ -1,4 +1,4 @@
-// Package election is the example of docs/machines.md. Peers elect a leader over HTTP, without any server.
+// Package election is an example of docs/peers.md. Peers elect a leader over HTTP, without any server.
 package election
 
 import (
