@@ -75,8 +75,9 @@ func TestFixedScenarioNeedsNoPartition(t *testing.T) {
 func TestSavedFailureNeedsNoPartition(t *testing.T) {
 	l := fourSeconds(byPeers, time.Second)
 	sp := sim.Drift(clock.Percent).Clients(3, 3).TTL(l.length).ForWorkload()
-	t.Chdir(t.TempDir())
-	const file = "testdata/driftlock/TestSavedFailureNeedsNoPartition.json"
+	folder := t.TempDir()
+	t.Chdir(folder)
+	file := filepath.Join(folder, "testdata", "driftlock", t.Name()+".json")
 	sc := sim.Generate(sp, 1)
 	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o777), os.WriteFile(file, sc.AppendJSON(nil), 0o666)); err != nil {
 		t.Fatal(err)
