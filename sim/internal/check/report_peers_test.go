@@ -137,6 +137,32 @@ func TestArrowMarksAllMessagesOfItsInstantOrNone(t *testing.T) {
 	says(t, failsAfterPause(t, 20), `Round: 19}`, "!←")
 }
 
+// The term begins at 1s, but the report is about its last renewal.
+func TestCallsOfALeaseThatOutlastsItsPromise(t *testing.T) {
+	t.Parallel()
+	sc := amongPeers(2)
+	sc.Network.Cuts = []network.Cut{{From: []string{"c1"}, To: []string{"c2"}, At: 11 * second / 2, For: minute / 2}}
+	o := inspected(t, sc, func(p *sim.Process) {
+		box := sim.OpenMailbox[any](p, "lease")
+		for p.Client() == "c2" {
+			p.Promises("leader", "c1", p.Clock().Now().Add(3*time.Second))
+			_, m, err := box.Receive(p.Context())
+			if err != nil {
+				return
+			}
+			box.Send("c1", heartbeatAck{m.(heartbeat).Round})
+		}
+		for round := 1; round <= 20 && p.Sleep(time.Second) == nil; round++ {
+			box.Send("c2", heartbeat{Round: round})
+			if round == 1 {
+				box.Receive(p.Context())
+				defer p.Critical("leader")()
+			}
+		}
+	})
+	says(t, report.Of(o, "here", nil), "^trusted-too-long", `heartbeatAck{Round: 5} .*heartbeat{Round: 6}, lost`, "!←")
+}
+
 func TestMomentAmongPeers(t *testing.T) {
 	t.Parallel()
 	note := strings.Repeat("x", 80)

@@ -89,7 +89,7 @@ func (o *Outcome) OwnFactor() (ppb int64, isOwn bool) {
 // Timeline returns the requests of the run, ranked by what they have to do with its failure.
 func (o *Outcome) Timeline() *timeline.Timeline {
 	if o.Violation != nil {
-		return timeline.Of(o.History, o.Violation.Call)
+		return timeline.OfViolation(o.History, o.Violation)
 	}
 	if o.Kind == Found {
 		return timeline.Until(o.History, cmp.Or(o.Finding.FirstSeen, o.At()), o.Finding.Text)

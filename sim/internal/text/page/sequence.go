@@ -49,11 +49,7 @@ type symbol struct{ Class, Text string }
 
 // sequenceOf returns the diagram of a run with at most about so many rows, and what it leaves out. Failure is as in Options.
 func sequenceOf(h *history.History, v verdict.Verdict, failure string, most int) (d diagram, omitted []string) {
-	var blamed *history.Call
-	if !v.OK() {
-		blamed = v.Worst().Call
-	}
-	s := sequencer{h: h, timeline: timeline.Of(h, blamed)}
+	s := sequencer{h: h, timeline: timeline.OfVerdict(h, v)}
 	d.Actors = s.actors()
 	s.addRequests()
 	s.addFaults()
