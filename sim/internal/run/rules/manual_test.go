@@ -16,8 +16,8 @@ func TestManualHasTheExcuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	for heading, excuses := range map[string][]ExcuseRow{
-		"Excuses that still fail a test": Excuses[:PausedSection], // the lock's assumptions come first
-		"Excuses that fail no test":      Excuses[PausedSection:],
+		"Broken assumptions": Excuses[:PausedSection], // the lock's assumptions come first
+		"Excuses":            Excuses[PausedSection:],
 	} {
 		var rows strings.Builder
 		for _, x := range excuses {
@@ -25,7 +25,7 @@ func TestManualHasTheExcuses(t *testing.T) {
 				fmt.Fprintf(&rows, "| `%s` | %s | %s |\n", x.Name, covered(x), x.Sentence)
 			}
 		}
-		_, section, _ := strings.Cut(string(page), "### "+heading+"\n")
+		_, section, _ := strings.Cut(string(page), "\n## "+heading+"\n")
 		section, _, _ = strings.Cut(section, "\n#")
 		if !strings.Contains(section, "---|\n"+rows.String()+"\n") {
 			t.Errorf("the section %q of docs/reference/warnings.md has no table with just these rows:\n%s", heading, &rows)
