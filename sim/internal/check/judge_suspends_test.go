@@ -37,7 +37,9 @@ func (l laptopLease) run(p *sim.Process) {
 		}
 		for isValid() && p.Context().Err() == nil {
 			leave := p.Critical("work")
-			clock.Sleep(p.Context(), wall, min(l.section, wall.Until(until)))
+			for began := wall.Now(); wall.Since(began) < l.section && isValid() && p.Context().Err() == nil; {
+				clock.Sleep(p.Context(), wall, min(l.section, time.Second, wall.Until(until)))
+			}
 			leave()
 		}
 		p.Drops("lease")
@@ -45,6 +47,11 @@ func (l laptopLease) run(p *sim.Process) {
 }
 
 var suspends = sim.Service().With("suspend").Without("step").Without("freeze")
+
+func TestLongSectionThatMissesASuspendGetsAdvice(t *testing.T) {
+	thorough(t)
+	check(t, suspends, 50, laptopLease{section: time.Minute}.run).fails(t, "Cause: the machine of c. slept", "Try: .*clock.Boottime", "!fence")
+}
 
 func TestHoldsChecksALongSectionInASuspend(t *testing.T) {
 	thorough(t)
@@ -69,6 +76,15 @@ func TestNewWorkAfterASuspend(t *testing.T) {
 			}
 		}
 	}
+	brief := func(p *sim.Process) {
+		for rdb := simredis.Client(p, "A"); p.Sleep(time.Second) == nil; {
+			if rdb.SetNX(p.Context(), "lease", p.Name(), 10*time.Second).Val() {
+				leave := p.Critical("work")
+				clock.Sleep(p.Context(), p.WallClock(), 4500*time.Millisecond)
+				leave()
+			}
+		}
+	}
 	for name, c := range map[string]struct {
 		work  sim.Workload
 		stall string
@@ -77,6 +93,10 @@ func TestNewWorkAfterASuspend(t *testing.T) {
 		"a monotonic clock misses a suspend":  {laptopLease{section: 500 * time.Millisecond}.run, fault.Suspend, true},
 		"a monotonic clock counts a pause":    {laptopLease{section: 500 * time.Millisecond}.run, fault.Pause, false},
 		"a date counts a suspend":             {laptopLease{section: 500 * time.Millisecond, readsDate: true}.run, fault.Suspend, false},
+		"a long section misses a suspend":     {laptopLease{section: time.Minute}.run, fault.Suspend, true},
+		"a long section counts a pause":       {laptopLease{section: time.Minute}.run, fault.Pause, false},
+		"a long section compares dates":       {laptopLease{section: time.Minute, readsDate: true}.run, fault.Suspend, false},
+		"a brief section only ends its work":  {brief, fault.Suspend, false},
 		"one check stands for a whole series": {checksOnce, fault.Suspend, false},
 	} {
 		t.Run(name, func(t *testing.T) {
