@@ -2,12 +2,14 @@ package space
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
 
@@ -30,6 +32,56 @@ func TestStepBoundsEachClockAndReachesTheBound(t *testing.T) {
 		if !reached["A"] || !reached["c1"] {
 			t.Errorf("in %s, a server and a client must step by all of the bound: %v", sp.Name(), reached)
 		}
+	}
+}
+
+// unshrunk is the Drawer of a property that has not shrunk anything yet.
+type unshrunk struct{ Seeded }
+
+func (d unshrunk) Count(what string, low, high int64) int64 { return d.Int(what, low, high) }
+
+func (unshrunk) Keep(string) int64 { return 2 }
+
+func TestPropertyStepsAClockAsItsPartitionBegins(t *testing.T) {
+	const most = clock.Duration(time.Second)
+	for name, c := range map[string]struct {
+		sp    Space
+		steps bool
+		bound clock.Duration // of the sum of a clock's steps; 0: none
+	}{
+		"a service":     {Service(), true, 0},
+		"Step":          {Service().Step(time.Duration(most)), true, most},
+		"Skew":          {Service().Skew(time.Duration(most)), true, most},
+		"Step(0)":       {Service().Step(0), false, 0},
+		"without steps": {Service().Without("step"), false, 0},
+	} {
+		partitioned, stepped := 0, 0
+		for seed := range Seeded(200) {
+			sc := Draw(c.sp, unshrunk{seed})
+			if err := sc.Check(); err != nil || c.bound > 0 && mostStepped(&sc) > c.bound {
+				t.Fatalf("%s: seed %d has left the space: %v, %+v", name, seed, err, sc.Faults)
+			}
+			for _, cut := range sc.Network.Cuts {
+				partitioned++
+				if slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.Kind == fault.Step && f.At == cut.At }) {
+					stepped++
+				}
+			}
+		}
+		if c.steps && 3*stepped < partitioned || !c.steps && stepped > 0 {
+			t.Errorf("%s: %d of %d partitions begin with a step", name, stepped, partitioned)
+		}
+	}
+}
+
+func TestFastestPathKeepsWhatTheSpaceSets(t *testing.T) {
+	sp := Service().Latency(2*time.Millisecond, time.Second).Loss(0.01).With("slow").Hosts("db")
+	sc := Generate(sp, 1)
+	sp.SpeedUp(&sc, "c2")
+	fastest := network.Path{Delay: network.Delay{Min: clock.Duration(2 * time.Millisecond)}, LossPPM: 10_000}
+	want := map[string]network.Path{"c2>A": fastest, "A>c2": fastest, "c2>db": fastest, "db>c2": fastest}
+	if err := sc.Check(); err != nil || !reflect.DeepEqual(sc.Network.Paths, want) {
+		t.Errorf("the paths are %v, want %v; error %v", sc.Network.Paths, want, err)
 	}
 }
 
