@@ -12,12 +12,15 @@ import (
 	"github.com/jonboulle/clockwork"
 )
 
+const renewsLock = `return redis.call("GET", KEYS[1]) == ARGV[1] and redis.call("PEXPIRE", KEYS[1], ARGV[2]) or 0`
+
 // A pager has a deadline of 8 s for its lease. But go-redis ignores that deadline while it waits up to 3 s for a reply.
 type pager struct {
 	ttl         time.Duration
 	pages       int           // the number of requests in the work
 	nap         time.Duration // after each request
 	onRealClock bool          // the deadline is kept with package time
+	renews      bool          // it takes a fresh lease after a second of its work
 }
 
 func (w pager) run(p *sim.Process) {
@@ -32,6 +35,17 @@ func (w pager) run(p *sim.Process) {
 		return
 	}
 	defer p.Critical("export")()
+	if w.renews {
+		if clock.Sleep(ctx, timer, time.Second) != nil {
+			return
+		}
+		fresh, cancel := clock.WithTimeout(p.Context(), timer, 8*time.Second)
+		defer cancel()
+		renewed := clientWithTimeout(p, time.Second).Eval(ctx, renewsLock, []string{"lock"}, p.Name(), w.ttl.Milliseconds())
+		if ctx = fresh; renewed.Val() != int64(1) {
+			return
+		}
+	}
 	for range w.pages {
 		if rdb.Incr(ctx, "pages").Err() != nil || clock.Sleep(ctx, p.Clock(), w.nap) != nil || ctx.Err() != nil {
 			return
@@ -55,8 +69,9 @@ func TestMarginCountsARequestThatIgnoresTheDeadline(t *testing.T) {
 		{ttl: ttl, pages: 12}: untilTimeout,
 
 		{ttl: ttl, pages: 12, nap: 100 * time.Millisecond}: untilTimeout,
+		{ttl: ttl, pages: 4, renews: true}:                 untilTimeout,
 	} {
-		t.Run(fmt.Sprint(w.pages, " pages, naps of ", w.nap), func(t *testing.T) {
+		t.Run(fmt.Sprint(w.pages, " pages, naps of ", w.nap, ", renewed ", w.renews), func(t *testing.T) {
 			check(t, sim.Service(), 0, w.run).passes(t, "Margin: "+margin+" at most")
 		})
 	}
@@ -64,6 +79,52 @@ func TestMarginCountsARequestThatIgnoresTheDeadline(t *testing.T) {
 
 func TestRequestThatIgnoresTheDeadlineOutlastsTheLease(t *testing.T) {
 	thorough(t)
-	w := pager{ttl: 10 * time.Second, pages: 4}
-	check(t, sim.Service(), 0, w.run).fails(t, `entered the critical section "export"`, "!paused")
+	for _, renews := range []bool{false, true} {
+		w := pager{ttl: 10 * time.Second, pages: 4, renews: renews}
+		check(t, sim.Service(), 0, w.run).fails(t, `entered the critical section "export"`, "!paused")
+	}
+}
+
+// A beatingJob holds a key of 12 s. It renews every 4 s, gives each renewal 2 s, and stops at the first error.
+type beatingJob struct {
+	length time.Duration
+	pages  bool // it makes a request each second, which waits up to 3 s for its reply
+}
+
+func (j beatingJob) run(p *sim.Process) {
+	rdb, sent := clientWithTimeout(p, 2*time.Second), p.Clock().Now()
+	if !rdb.SetNX(p.Context(), "lock", p.Name(), 12*time.Second).Val() || p.Clock().Since(sent) > 4*time.Second {
+		return
+	}
+	defer p.Critical("job")()
+	ctx, cancel := clock.WithTimeout(p.Context(), p.Clock(), j.length)
+	defer cancel()
+	go func() {
+		defer cancel()
+		for ok := true; ok && clock.Sleep(ctx, p.Clock(), 4*time.Second-p.Clock().Since(sent)) == nil; {
+			sent = p.Clock().Now()
+			ok = rdb.Eval(ctx, renewsLock, []string{"lock"}, p.Name(), 12_000).Val() == int64(1)
+		}
+	}()
+	for data := clientWithTimeout(p, 3*time.Second); j.pages && clock.Sleep(ctx, p.Clock(), time.Second) == nil; {
+		data.Incr(ctx, "pages")
+	}
+	<-ctx.Done()
+}
+
+// The job works for 6 s after its last renewal, however long it is: a job that ends during a pause must not look like a
+// later deadline. A request that is sent at the end of those 6 s takes 3 s more.
+func TestMarginOfAJobWithAHeartbeat(t *testing.T) {
+	thorough(t)
+	for job, want := range map[beatingJob]time.Duration{
+		{length: 15 * time.Second}:              6 * time.Second,
+		{length: 25 * time.Second}:              6 * time.Second,
+		{length: 29 * time.Second}:              6 * time.Second,
+		{length: 25 * time.Second, pages: true}: 3 * time.Second,
+	} {
+		m := simtest.Margins(t, sim.Service().Drift(0), job.run)[0]
+		if m.Value == nil || (time.Duration(*m.Value)-want).Abs() > 3*time.Millisecond {
+			t.Errorf("%+v: got %v, want %v", job, m, want)
+		}
+	}
 }

@@ -33,6 +33,7 @@ const (
 	shortChecked  style = "short, if enough time is left"
 	inSlots       style = "divides its rows among the slots that are left"
 	writes        style = "reads, and writes if time is left"
+	doesJob       style = "does a job of a fixed length, and renews until that is done"
 )
 
 const (
@@ -54,6 +55,10 @@ type lease struct {
 	RenewAllowance time.Duration
 	IgnoresFailure bool // a renewal that fails moves the deadline too
 
+	Job       time.Duration // how long the work lasts, if it is a job
+	Heartbeat bool          // the job has no watchdog: it renews one Timeout before its deadline, and stops at the first error
+	Ignores   time.Duration // the job makes requests, which wait this long for a reply whatever the deadline; 0: none
+
 	Begins, Prepares time.Duration // sleeps before its first request, and between the grant and the work
 	FirstPrepares    time.Duration // the first holder of a run sleeps right after its grant
 	Ticks            time.Duration // the work begins at a tick of a ticker with this period, which runs from the start; 0: at once
@@ -74,7 +79,7 @@ func (l lease) validity(ttl, allowance time.Duration) time.Duration {
 // allowed for just as much as that can be late. What it has waited before the lease starts adds to the margin.
 func (l lease) margin(slow, fast float64, waited time.Duration) time.Duration {
 	of := func(ttl, allowance time.Duration) time.Duration {
-		works := ttl - allowance
+		works := ttl - allowance + l.Ignores
 		if l.Work == polls || l.Work == pollsContext {
 			works += pollEvery
 		}
@@ -142,7 +147,11 @@ func (l lease) run(p *sim.Process, k keeper) {
 		}
 		awaitTick(ticker)
 		if time.Now().Before(deadline) {
-			l.hold(p, k, deadline)
+			if l.Work == doesJob {
+				l.holdForJob(p, k, deadline)
+			} else {
+				l.hold(p, k, deadline)
+			}
 			return
 		}
 	}

@@ -28,8 +28,9 @@
 //  4. A bisection over the length of a pause finds the holder's latest exit (holder.go). Above, no pause leads to work
 //     after 9.045 s, which shows a deadline, unless the pauses have only used up a sleep (late_entry.go). Then each reply
 //     is delayed, which moves the deadline of a holder that counts from a reply. If the work waits for a ticker, the pause
-//     begins at the last check, and follows the tick (holder_ticker.go). If the work makes many requests, or requests that
-//     ignore its deadline, all their replies are delayed together (slow_replies.go).
+//     begins at the last check, and follows the tick (holder_ticker.go). A request of the work may ignore the
+//     deadline, so one is sent just before it (last_request.go). If the work makes many requests, all their replies are
+//     delayed together (slow_replies.go).
 //  5. Entry minus exit is the estimate of that cut point (cut_point.go). If it is negative, a run with both violates an
 //     invariant.
 //  6. The least estimate is the margin, once two seeds agree on it (estimates.go). A random search may then lower it
