@@ -22,7 +22,7 @@ func (v *env) demandsDeadline() bool {
 
 // pauseForOverlap returns ledger.Margin.NeedsPause for an estimate with a margin.
 func (r *cutResult) pauseForOverlap(f *estimate) clock.Duration {
-	pause := f.margin.Is + r.lastWork.totalDelay(holderDelay.isPause)
+	pause := f.margin.Is + r.exit.totalDelay(holderDelay.isPause)
 	if pause <= 0 || f.rivalWaits || !r.isBrief(r.lease()-f.margin.RivalWait) {
 		return 0
 	}
@@ -42,24 +42,24 @@ func (r *cutResult) isDoneOnce() bool {
 
 // isBrief reports whether the work is brief under a lease, as far as a holder without delays shows. That may take a trial.
 func (r *cutResult) isBrief(lease clock.Duration) bool {
-	plain := r.firstRival.trialResult
-	endsEarly := !plain.isStillInside && 2*(plain.lastWorked()-r.cut()) < lease
-	return !r.demandsDeadline() && endsEarly && r.followsGrant(plain)
+	undelayed := r.entry.trialResult
+	endsEarly := !undelayed.isStillInside && 2*(undelayed.holderExits()-r.cut()) < lease
+	return !r.demandsDeadline() && endsEarly && r.followsGrant(undelayed)
 }
 
 // followsGrant reports whether the work begins a fixed time after the cut point. Work on a ticker of its own does not. It may
 // begin early in the lease that was measured, and at the very end of one whose last renewal has failed.
-func (r *cutResult) followsGrant(plain trialResult) bool {
+func (r *cutResult) followsGrant(undelayed trialResult) bool {
 	begins := func(s trialResult) clock.Duration { return cmp.Or(s.enteredAt, s.lastWrite) }
-	if begins(plain)-r.cut() <= r.grantTime() {
+	if begins(undelayed)-r.cut() <= r.grantTime() {
 		return true
 	}
 	delayed := trial{rival: unmovedRivals}.with(r.lateReply(r.groups()[0]), r.smallDelay())
 	late := r.runTrial("see whether a late reply moves the work", delayed)
-	return begins(late) >= begins(plain)+r.smallDelay()/2
+	return begins(late) >= begins(undelayed)+r.smallDelay()/2
 }
 
 // isBrief reports whether the work was brief in each seed, and after each cut point, that has shown a margin.
-func (t *entryEstimates) isBrief() bool {
+func (t *requestEstimates) isBrief() bool {
 	return !slices.ContainsFunc(t.estimates, func(f estimate) bool { return f.margin != nil && f.margin.NeedsPause == 0 })
 }

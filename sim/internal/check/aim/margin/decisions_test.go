@@ -44,7 +44,7 @@ func TestWhichPanicOfAMeasurementCounts(t *testing.T) {
 		{"none", true, 0, never, false},
 	} {
 		s := trialResult{trial: trial{}.with(holderDelay{kind: pauseAtCut, precedesCheck: c.precedesCheck}, 9*sec), resumed: 9 * sec}
-		s.rivalBegins = c.rival
+		s.rivalEnters = c.rival
 		if got := s.blamesCodeFor(c.panicAt); got != c.want {
 			t.Errorf("%s: got %v", c.name, got)
 		}
@@ -75,8 +75,8 @@ func TestWhatEstimatesShow(t *testing.T) {
 		{"a peer could stand in", []estimate{ofPeer(first, false), ofPeer(second, false)}, ledger.Missed},
 		{"a bare majority settles that", []estimate{ofPeer(first, true), ofPeer(second, false)}, ledger.OK},
 	} {
-		one := &entryEstimates{Entry: new(ledger.Entry), estimates: c.estimates}
-		conclude([]*entryEstimates{one}, false)
+		one := &requestEstimates{Entry: new(ledger.Entry), estimates: c.estimates}
+		conclude([]*requestEstimates{one}, false)
 		if one.Reason != c.want || c.want == ledger.OK && one.Margin.Is != 90*ms {
 			t.Errorf("%s: got %+v", c.name, one.Entry)
 		}

@@ -15,24 +15,22 @@
 //	9.949 s                                              would be refused
 //	9.950 s                                              gets the key, and works
 //
-// The margin is 9.950 s - 9.045 s = 905 ms. These steps find that run:
+// The holder's exit is the last moment at which it works, and the rival's entry is the first. The margin is the earliest
+// entry minus the latest exit: 9.950 s - 9.045 s = 905 ms. These steps find that run:
 //
 //  1. A baseline is a run without faults in which the holder does the work (participants.go). It shows the cut points:
 //     the ends of the requests that may grant or renew the lease (baseline.go).
-//  2. A trial is the baseline with the holder partitioned from one cut point on (trial.go). Its result is when the holder
-//     last worked, and when a rival began (work.go).
-//  3. A bisection over the rival's start finds its earliest entry (rival.go). A rival that waits for a timer of its own
+//  2. A trial is the baseline with the holder partitioned from one cut point on (trial.go). A trialResult has its exit
+//     and its entry (work.go). A trial is undelayed if the cut is all that happens to the holder.
+//  3. A bisection over the rival's start finds the rivalEntry (rival.go). A rival that waits for a timer of its own
 //     is paused and woken instead, as is one on a schedule (scheduled_rivals.go), and its requests are delayed
 //     (late_rivals.go). Its wait for a timer between its grant and its work is taken out (rival_wait.go). One
 //     that needs longer than a lease to reach its work starts before the holder's grant (early_rivals.go).
-//  4. A bisection over the length of a pause finds the holder's latest exit (holder.go). Above, no pause leads to work
-//     after 9.045 s, which shows a deadline, unless the pauses have only used up a sleep (late_entry.go). Then each reply
-//     is delayed, which moves the deadline of a holder that counts from a reply. If the work waits for a ticker, the pause
-//     begins at the last check, and follows the tick (holder_ticker.go). A request of the work may ignore the
-//     deadline, so one is sent just before it (last_request.go). If the work makes many requests, all their replies are
-//     delayed together (slow_replies.go).
-//  5. Entry minus exit is the estimate of that cut point (cut_point.go). If it is negative, a run with both violates an
-//     invariant.
+//  4. Delays of the holder find the holderExit. Read holder.go, which lists them with an example for each. Above, no pause
+//     leads to work after 9.045 s, which shows a deadline (holder_pauses.go). Late replies may then move that deadline
+//     (holder_replies.go), or let a request outlast it (last_request.go).
+//  5. Entry minus exit is the estimate of that cut point, and a cutResult has both (cut_point.go). If the estimate is
+//     negative, a run with both violates an invariant.
 //  6. The least estimate is the margin, once two seeds agree on it (estimates.go). A random search may then lower it
 //     (refuter.go).
 //

@@ -79,14 +79,14 @@ func (m *measurement) measureExtremeTTLs(ttls seenTTLs) {
 	}
 	for _, b := range []*baseline{shortest, longest} {
 		m.spec.seed = b.sc.Seed
-		m.measureBaseline(b, func(*entryEstimates) bool { return true })
+		m.measureBaseline(b, func(*requestEstimates) bool { return true })
 	}
-	for _, t := range m.entries {
+	for _, t := range m.byRequest {
 		t.noteExtremeTTLs()
 	}
 }
 
-func (t *entryEstimates) noteExtremeTTLs() {
+func (t *requestEstimates) noteExtremeTTLs() {
 	t.hasExtremeTTLs = true
 	for _, f := range t.estimates {
 		if f.margin != nil {
@@ -97,7 +97,7 @@ func (t *entryEstimates) noteExtremeTTLs() {
 
 // followsTTL reports whether the TTL alone decides the margin. Most other estimates then lie on the line from the least
 // margin to the margin with the farthest TTL. The rest may be of a rival that was delayed.
-func (t *entryEstimates) followsTTL() bool {
+func (t *requestEstimates) followsTTL() bool {
 	least := t.least()
 	if !t.hasExtremeTTLs || !least.hasMargin() {
 		return false

@@ -10,8 +10,8 @@ import (
 
 // This file decides what the estimates of a measurement have shown.
 
-// The entryEstimates are the estimates about one entry of the ledger: a grant, or one distinct renewal.
-type entryEstimates struct {
+// The requestEstimates are the estimates after one request: the grant, or one distinct renewal. Each has an entry in the ledger.
+type requestEstimates struct {
 	*ledger.Entry
 	renewal   target.CallID
 	estimates []estimate
@@ -69,7 +69,7 @@ func (f estimate) mayDoWithoutGrantorFault(known []estimate) bool {
 
 // least returns the estimate with the least margin, or else the first. Of two that are the same, it prefers one without the
 // fault of a grantor, and then one with a bare majority.
-func (t *entryEstimates) least() estimate {
+func (t *requestEstimates) least() estimate {
 	least := t.estimates[0]
 	for _, f := range t.estimates {
 		switch {
@@ -93,7 +93,7 @@ func (t *entryEstimates) least() estimate {
 
 // hasBareMajority reports whether a holder with a bare majority has shown a margin. That settles the doubts of runs in
 // which it had voters to spare.
-func (t *entryEstimates) hasBareMajority() bool {
+func (t *requestEstimates) hasBareMajority() bool {
 	return slices.ContainsFunc(t.estimates, func(f estimate) bool {
 		return f.bareMajority && f.hasMargin()
 	})
@@ -101,13 +101,13 @@ func (t *entryEstimates) hasBareMajority() bool {
 
 // lacksBareMajority reports whether a margin is known only from a holder that may have had peers to spare. In any one
 // seed, chance may keep it from working with fewer.
-func (t *entryEstimates) lacksBareMajority() bool {
+func (t *requestEstimates) lacksBareMajority() bool {
 	least := t.least()
 	return least.margin != nil && least.hasSpareVoters && !t.hasBareMajority()
 }
 
 // wants reports whether a further seed should be measured with a bare majority, or without.
-func (t *entryEstimates) wants(bare bool) bool {
+func (t *requestEstimates) wants(bare bool) bool {
 	least := t.least()
 	switch {
 	case least.excused, least.margin == nil, bare && !t.hasBareMajority():
@@ -122,7 +122,7 @@ func (t *entryEstimates) wants(bare bool) bool {
 
 // isConfirmed reports whether the least margin was seen with two seeds, because code may draw its waits at random. So
 // must it be that no peer gets in. If the code draws its TTL, it is enough that the TTL explains the margins.
-func (t *entryEstimates) isConfirmed() bool {
+func (t *requestEstimates) isConfirmed() bool {
 	least := t.least()
 	return t.followsTTL() || slices.ContainsFunc(t.estimates, func(f estimate) bool {
 		if least.margin == nil {
@@ -134,13 +134,13 @@ func (t *entryEstimates) isConfirmed() bool {
 }
 
 // seeksOverlap reports whether the margin is negative, and a pause of the rival has excused that each time.
-func (t *entryEstimates) seeksOverlap() bool {
+func (t *requestEstimates) seeksOverlap() bool {
 	return t.least().excused && !slices.ContainsFunc(t.estimates, func(f estimate) bool { return f.isNegative() && !f.excused })
 }
 
 // lacksOnlyOverlap returns the least estimate if further seeds are only for an overlap, and the holder needs no delay for
 // that. After a violation, the margin need not be confirmed.
-func (t *entryEstimates) lacksOnlyOverlap(hasFailed bool) (_ estimate, ok bool) {
+func (t *requestEstimates) lacksOnlyOverlap(hasFailed bool) (_ estimate, ok bool) {
 	if len(t.estimates) == 0 || !t.seeksOverlap() {
 		return estimate{}, false
 	}
@@ -150,12 +150,12 @@ func (t *entryEstimates) lacksOnlyOverlap(hasFailed bool) (_ estimate, ok bool) 
 }
 
 // isIdle reports whether its cut points have made no difference.
-func (t *entryEstimates) isIdle() bool {
+func (t *requestEstimates) isIdle() bool {
 	return len(t.estimates) > 0 && !slices.ContainsFunc(t.estimates, func(f estimate) bool { return !f.idle })
 }
 
 // shown returns the margin, if it was shown.
-func (t *entryEstimates) shown() *ledger.Margin {
+func (t *requestEstimates) shown() *ledger.Margin {
 	if len(t.estimates) == 0 || t.least().skipReason != ledger.OK || !t.isConfirmed() {
 		return nil
 	}
@@ -164,7 +164,7 @@ func (t *entryEstimates) shown() *ledger.Margin {
 
 // seen returns the least margin that an estimate has shown, whether or not another seed has confirmed it. With a drawn TTL, it
 // returns the margins of all estimates, since each has another lease.
-func (t *entryEstimates) seen() (margins []*ledger.Margin) {
+func (t *requestEstimates) seen() (margins []*ledger.Margin) {
 	for _, f := range t.estimates {
 		if f.hasMargin() && (t.hasExtremeTTLs || f.margin == t.least().margin) {
 			margins = append(margins, f.margin)
@@ -190,7 +190,7 @@ func (f estimate) isHarmless(shown []*ledger.Margin) bool {
 
 // hasHiddenHolder reports whether each margin of some client includes a rival's wait for its schedule. The true margin of
 // that client may be the least of all.
-func (t *entryEstimates) hasHiddenHolder() bool {
+func (t *requestEstimates) hasHiddenHolder() bool {
 	isShown := map[int]bool{}
 	for _, f := range t.estimates {
 		if f.margin != nil && !f.rivalWaits {
@@ -201,7 +201,7 @@ func (t *entryEstimates) hasHiddenHolder() bool {
 }
 
 // skipReason returns why the entry is not measured, or OK. Among peers, a seed may show nothing by chance.
-func (t *entryEstimates) skipReason(shown []*ledger.Margin) ledger.Reason {
+func (t *requestEstimates) skipReason(shown []*ledger.Margin) ledger.Reason {
 	if len(t.estimates) == 0 {
 		return ledger.NoCalmWork
 	}
@@ -227,7 +227,7 @@ func (t *entryEstimates) skipReason(shown []*ledger.Margin) ledger.Reason {
 }
 
 // conclude ends the entries of a measurement.
-func conclude(entries []*entryEstimates, isLate bool) {
+func conclude(entries []*requestEstimates, isLate bool) {
 	var shown []*ledger.Margin
 	for _, t := range entries {
 		shown = append(shown, t.seen()...)

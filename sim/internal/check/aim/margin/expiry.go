@@ -24,7 +24,7 @@ func (r *cutResult) neverExpires() bool {
 			return false
 		}
 		result := e.runTrial("see whether the lease ever ends", trial{rival: rivalTiming{starts: [2]clock.Duration{e.horizon(), never}}})
-		return result.ran && result.rivalBegins == never
+		return result.ran && result.rivalEnters == never
 	}
 	t := trial{rival: rivalTiming{starts: [2]clock.Duration{e.cut() + e.connectTime(), never}}}
 	sc, _, ok := e.scenarioOfAnyLength(t)
@@ -32,10 +32,10 @@ func (r *cutResult) neverExpires() bool {
 		return false
 	}
 	skipped := anHour
-	if r.firstRival.isStillInside { // the work may outlast any lease
+	if r.entry.isStillInside { // the work may outlast any lease
 		skipped = target.Ages
 	}
 	run := e.testbed.Probe(target.WithTimeSkipped(sc, e.holder, e.cut(), skipped), rules.MeasuringOutage)
 	_, until := e.outage(t)
-	return run != nil && e.work.timesIn(run.History, e.holder, e.cut(), until).rivalBegins == never
+	return run != nil && e.work.timesIn(run.History, e.holder, e.cut(), until).rivalEnters == never
 }

@@ -7,20 +7,20 @@ import "driftlock/clock"
 
 // mayHaveTicker reports whether the holder waits before its work, and no trial has shown whether that is a sleep.
 func (r *cutResult) mayHaveTicker() bool {
-	return r.alone && !r.firstRival.isWaitTried && r.workBegins-r.cut() > r.grantTime()
+	return r.alone && !r.entry.isWaitTried && r.workBegins-r.cut() > r.grantTime()
 }
 
 // pauseAtLastCheck tries the pause that begins right before the holder's last check of its deadline. After an earlier
 // pause, the holder may wait for its next tick. Of two pauses that lead to equally late work it prefers this one, which
 // followTick can move.
-func (e *cutSearch) pauseAtLastCheck(best *holderExit, plain trialResult) {
+func (e *cutSearch) pauseAtLastCheck(best *holderExit, undelayed trialResult) {
 	at := e.lastCheck()
 	if e.awaitsTickAfter(at) { // such a check does not move with the tick
 		return
 	}
-	found := holderExit{trialResult: plain}
-	e.tryPause(&found, plain, holderDelay{kind: pauseAtCut, at: at, isAtLastCheck: true})
-	later := found.lastWorked() - best.lastWorked()
+	found := holderExit{trialResult: undelayed}
+	e.tryPause(&found, undelayed, holderDelay{kind: pauseAtCut, at: at, isAtLastCheck: true})
+	later := found.holderExits() - best.holderExits()
 	pausesBeforeWork := best.pause() != nil && best.pause().at < e.workBegins
 	if later > e.precision() || pausesBeforeWork && later >= -e.precision() {
 		best.trialResult = found.trialResult
@@ -48,7 +48,7 @@ func (e *cutSearch) lastCheck() clock.Duration {
 func (e *cutSearch) checksAfter(at clock.Duration) bool {
 	longest := min(e.horizon()-at, e.settings.LongestPause)
 	s := e.runTrial("see whether a check of the deadline is still to come", pausingHolder(at, longest))
-	return s.lastWorked() < s.resumed
+	return s.holderExits() < s.resumed
 }
 
 // awaitsTickAfter reports whether the holder waits for a tick between its last check and its work. Then a short pause at

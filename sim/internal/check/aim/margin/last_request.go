@@ -21,7 +21,7 @@ func (e *cutSearch) sendAtDeadline(best *holderExit) {
 		return
 	}
 	atDeadline := best.trialResult
-	during := span{max(e.sections[section].from, e.firstSent), min(e.sections[section].until, atDeadline.lastWorked())}
+	during := span{max(e.sections[section].from, e.firstSent), min(e.sections[section].until, atDeadline.holderExits())}
 	inside := slices.DeleteFunc(slices.Clone(e.requests), func(q request) bool { return !during.has(q.SentAt()) })
 	work := slices.DeleteFunc(slices.Clone(inside), e.isLikeRenewal)
 	for _, own := range groupBy(work, func(q request) uint64 { return q.goroutine }) {
@@ -34,12 +34,12 @@ func (e *cutSearch) sendAtDeadline(best *holderExit) {
 		if slices.ContainsFunc(mayRenew, func(q request) bool { return event.IsOfLock(q.Name) }) {
 			continue // a lock may queue a renewal instead of sending it, and the fault would then drop a request of the work
 		}
-		best.isBusyJob = e.sections[section].until > atDeadline.rivalBegins
+		best.isBusyJob = e.sections[section].until > atDeadline.rivalEnters
 		t := atDeadline.unpaused()
 		for _, like := range bySite(mayRenew) {
 			t = t.with(atEvery(lostRequest, like), 0)
 		}
-		e.stretchWork(best, t, own, atDeadline.lastWorked())
+		e.stretchWork(best, t, own, atDeadline.holderExits())
 	}
 }
 
@@ -75,7 +75,7 @@ func (e *cutSearch) stretchWork(best *holderExit, t trial, own []request, deadli
 		if !s.ran || !e.getsIn(s, best.trialResult) {
 			return false, total // the work itself renews the lease, so the bisection ends
 		}
-		if s.lastWorked() > best.lastWorked()+e.precision() {
+		if s.holderExits() > best.holderExits()+e.precision() {
 			best.takeSlowWork(s)
 			best.hasDeadline = true // also after a renewal whose work ends too early for a pause to show that
 		}
@@ -83,7 +83,7 @@ func (e *cutSearch) stretchWork(best *holderExit, t trial, own []request, deadli
 			tooLong = total
 			return true, never
 		}
-		if mayWorkLater := s.leftAt+tooLong-total > best.lastWorked()+e.smallDelay(); !mayWorkLater {
+		if mayWorkLater := s.leftAt+tooLong-total > best.holderExits()+e.smallDelay(); !mayWorkLater {
 			return false, total
 		}
 		return false, never

@@ -15,8 +15,8 @@ import (
 //
 // It takes two pauses to show that. One comes as the holder reads the reply to its grant. The other comes just after, because
 // a holder that counts from the reply and allows for its timeout has a deadline, although the first pause moves that.
-func (e *cutSearch) entersAfterRival(plain trialResult, grant []request) bool {
-	if e.entry(plain) == nil || plain.writes() || len(grant) == 0 {
+func (e *cutSearch) entersAfterRival(undelayed trialResult, grant []request) bool {
+	if e.sectionCall(undelayed) == nil || undelayed.writes() || len(grant) == 0 {
 		return false
 	}
 	q := grant[0]
@@ -26,20 +26,20 @@ func (e *cutSearch) entersAfterRival(plain trialResult, grant []request) bool {
 		atReply.kind, atReply.at = pauseInFlight, q.SentAt()
 	}
 	afterReply := holderDelay{kind: pauseAtCut, at: q.answered + e.connectTime(), movesCut: movesCut}
-	return e.worksBesideRival(plain, atReply, plain.rivalBegins-e.workBegins) &&
-		e.worksBesideRival(plain, afterReply, plain.rivalBegins-afterReply.at)
+	return e.worksBesideRival(undelayed, atReply, undelayed.rivalEnters-e.workBegins) &&
+		e.worksBesideRival(undelayed, afterReply, undelayed.rivalEnters-afterReply.at)
 }
 
 // worksBesideRival reports whether the holder works after the rival has begun, and for as long as without the pause. Work
 // that ends sooner has looked at its deadline inside the section.
-func (e *cutSearch) worksBesideRival(plain trialResult, pause holderDelay, by clock.Duration) bool {
-	s := e.runTrial("see whether the holder enters after the rival", plain.with(pause, by+e.smallDelay()))
-	return s.lastWorked() > s.rivalBegins && s.worksAsLongAs(plain)
+func (e *cutSearch) worksBesideRival(undelayed trialResult, pause holderDelay, by clock.Duration) bool {
+	s := e.runTrial("see whether the holder enters after the rival", undelayed.with(pause, by+e.smallDelay()))
+	return s.holderExits() > s.rivalEnters && s.worksAsLongAs(undelayed)
 }
 
 // worksAsLongAs reports whether a holder stays in its section after its pause for about as long as in a trial without one.
-func (s trialResult) worksAsLongAs(plain trialResult) bool {
-	worked, usual := s.leftAt-max(s.enteredAt, s.resumed), plain.leftAt-plain.enteredAt
+func (s trialResult) worksAsLongAs(undelayed trialResult) bool {
+	worked, usual := s.leftAt-max(s.enteredAt, s.resumed), undelayed.leftAt-undelayed.enteredAt
 	return 10*worked >= 9*usual
 }
 

@@ -16,7 +16,7 @@ import (
 // sends none has passed.
 func (r *cutResult) releaseLate() (_ ledger.Reason, more []FollowUp) {
 	const most = 8 // requests. Each costs a long run, and a time budget tries the others
-	lost := r.firstRival.leftAt
+	lost := r.entry.leftAt
 	long := r.settings.Lengthen(r.sc, lost+(target.OutlastingTTLs+1)*r.scale)
 	sc, ok := r.WithCuts(long, target.Isolation(&r.sc, r.holder, r.cut(), lost-1, r.reachableHosts))
 	start(&sc, r.lateStarters, min(lost+2*r.scale, target.FaultsEnd(&sc)), target.FaultsEnd(&sc))
@@ -58,11 +58,11 @@ func (r *cutResult) releaseInsideNextWork() ledger.Reason {
 		return r.testbed.Once(sc, ok)
 	}
 	const nobody = -1 // so that each client counts as a rival
-	next := r.work.timesIn(run.History, nobody, release.SentAt()+1, release.SentAt()+longest).rivalBegins
+	next := r.work.timesIn(run.History, nobody, release.SentAt()+1, release.SentAt()+longest).rivalEnters
 	if next == never {
 		return ledger.OK
 	}
-	lag := max(0, r.firstRival.unpaused.rivalBegins-r.firstRival.unpaused.rival.starts[0])
+	lag := max(0, r.entry.unpaused.rivalEnters-r.entry.unpaused.rival.starts[0])
 	arrives := next + r.connectTime()
 	start(&long, r.lateStarters, max(0, arrives+2*r.connectTime()-lag), target.FaultsEnd(&long))
 	return r.testbed.Once(r.WithAimed(long, release, fault.LateRequest, arrives-release.SentAt()))

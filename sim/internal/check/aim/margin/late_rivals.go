@@ -29,16 +29,16 @@ func (e *cutSearch) delayRival(best *rivalEntry, isTrustedTooLong bool) {
 	}
 	rival := e.rivals[0]
 	started := e.lastRun.Scenario.Clients[rival].Start
-	isDuringWork := func(t target.Target) bool { return t.SentAt() > best.unpaused.rivalBegins }
+	isDuringWork := func(t target.Target) bool { return t.SentAt() > best.unpaused.rivalEnters }
 	requests := slices.DeleteFunc(e.lastRun.DistinctRequests(rival, 0), isDuringWork)
 	for _, q := range requests[:min(len(requests), most)] {
 		longest := e.toleratedDelay(best.unpaused.trial, &q)
 		for _, t := range e.delayedRivals(*best, &q, q.SentAt()-started, longest) {
 			s := e.runTrial("see whether a delay lets the rival in earlier", t)
-			if isTrustedTooLong && e.isAtOnce(s.rivalBegins) {
+			if isTrustedTooLong && e.isAtOnce(s.rivalEnters) {
 				continue
 			}
-			if s.rivalBegins < best.rivalBegins-e.smallDelay()/2 && s.lastWorked() >= best.lastWorked()-e.smallDelay() {
+			if s.rivalEnters < best.rivalEnters-e.smallDelay()/2 && s.holderExits() >= best.holderExits()-e.smallDelay() {
 				e.bisectDelayedRival(best, s)
 			}
 		}
@@ -68,7 +68,7 @@ func (e *cutSearch) delayedRivals(best rivalEntry, q *target.Target, afterStart,
 	// The request arrives just after the cut point.
 	add(fault.LateRequest, e.cut()-early, early)
 	// The reply has the state before the cut point.
-	add(fault.LateReply, e.firstSent-e.connectTime(), min(longest, best.rivalBegins-e.firstSent-e.smallDelay()))
+	add(fault.LateReply, e.firstSent-e.connectTime(), min(longest, best.rivalEnters-e.firstSent-e.smallDelay()))
 	// These two delays end just before the rival would get in.
 	add(fault.LateRequest, q.SentAt()-longest-e.smallDelay(), longest)
 	add(fault.LateReply, q.SentAt()-longest-e.smallDelay(), longest)
@@ -90,12 +90,12 @@ func (e *cutSearch) bisectDelayedRival(best *rivalEntry, s trialResult) {
 	}
 	end := late.From + late.For
 	e.keepIfEarlier(best, rivalEntry{trialResult: s, at: end}, ending, false)
-	e.bisectRival(best, ending, late.From, end, s.rivalBegins-end, nil)
-	e.bisectRival(best, shifting, 0, started, s.rivalBegins-started, nil)
+	e.bisectRival(best, ending, late.From, end, s.rivalEnters-end, nil)
+	e.bisectRival(best, shifting, 0, started, s.rivalEnters-started, nil)
 	unpaused := best.trial
 	unpaused.rival.pause = scenario.Fault{}
 	natural := e.runTrial("see whether the delayed rival needs its pause", unpaused)
-	if natural.rivalBegins < best.unpaused.rivalBegins {
+	if natural.rivalEnters < best.unpaused.rivalEnters {
 		best.unpaused = natural
 	}
 	if !best.isPrompt {

@@ -28,8 +28,8 @@ const (
 type measurement struct {
 	*env
 	spec      baselineSpec
-	origins   []candidateRun    // for the refuter
-	entries   []*entryEstimates // the grant's, and those of the renewals
+	origins   []candidateRun      // for the refuter
+	byRequest []*requestEstimates // the grant's, and those of the renewals
 	followUps []FollowUp
 
 	// The last cut point has shown these, so the bisections at the next one begin there.
@@ -38,7 +38,7 @@ type measurement struct {
 }
 
 // isOpen reports whether another seed may show more. After a violation, only a better report is of use.
-func (m *measurement) isOpen(t *entryEstimates) bool {
+func (m *measurement) isOpen(t *requestEstimates) bool {
 	seeksOverlap := len(t.estimates) > 0 && t.seeksOverlap()
 	if m.testbed.Status() != target.Searching {
 		return seeksOverlap && m.spec.seed <= maxSeedsForOverlap && m.mayRun() && !m.hasShownOverlap()
@@ -47,23 +47,23 @@ func (m *measurement) isOpen(t *entryEstimates) bool {
 	return isUnknown && m.spec.seed <= maxSeedsToConfirm || seeksOverlap && m.spec.seed <= maxSeedsForOverlap
 }
 
-// run measures with one seed after another, for as long as an entry is open.
+// run measures with one seed after another, for as long as the margin after some request is open.
 func (m *measurement) run() {
 	var ttls seenTTLs
-	for ; slices.ContainsFunc(m.entries, m.isOpen); m.spec.seed++ {
+	for ; slices.ContainsFunc(m.byRequest, m.isOpen); m.spec.seed++ {
 		b := m.findBaseline(&m.spec)
 		if b == nil {
 			continue
 		}
 		m.measureSeed(b)
 		ttls.add(b)
-		m.spec.startsLate = m.spec.startsLate || m.entries[0].hasHiddenHolder()
-		grant := m.entries[0].estimates
+		m.spec.startsLate = m.spec.startsLate || m.byRequest[0].hasHiddenHolder()
+		grant := m.byRequest[0].estimates
 		switch {
 		case len(grant) == 0:
 		case b.hasServices && grant[0].margin == nil: // one of those may renew the lease after all
 			m.spec.cutsOffServices = true
-			for _, t := range m.entries {
+			for _, t := range m.byRequest {
 				t.estimates = nil
 			}
 		case b.alone && !grant[0].isPrompt:
@@ -73,16 +73,16 @@ func (m *measurement) run() {
 	if ttls.mayBeDrawn() && m.testbed.Status() == target.Searching {
 		m.measureExtremeTTLs(ttls)
 	}
-	conclude(m.entries, m.testbed.Status() == target.Late)
+	conclude(m.byRequest, m.testbed.Status() == target.Late)
 	m.noteUntriedDrift()
 }
 
 // measureSeed measures a baseline, and the same with a bare majority. A further seed needs only the baseline that has
 // had the least margin, once a bare majority has shown one and two seeds agree.
 func (m *measurement) measureSeed(b *baseline) {
-	open := slices.DeleteFunc(slices.Clone(m.entries), func(t *entryEstimates) bool { return !m.isOpen(t) })
-	wanted := func(bare bool) func(*entryEstimates) bool {
-		return func(t *entryEstimates) bool {
+	open := slices.DeleteFunc(slices.Clone(m.byRequest), func(t *requestEstimates) bool { return !m.isOpen(t) })
+	wanted := func(bare bool) func(*requestEstimates) bool {
+		return func(t *requestEstimates) bool {
 			if len(t.estimates) == 0 || t.estimates[0].seed == m.spec.seed {
 				return true
 			}
@@ -90,7 +90,7 @@ func (m *measurement) measureSeed(b *baseline) {
 		}
 	}
 	m.measureBaseline(b, wanted(false))
-	if !slices.ContainsFunc(m.entries, wanted(true)) || m.hasShownOverlap() {
+	if !slices.ContainsFunc(m.byRequest, wanted(true)) || m.hasShownOverlap() {
 		return
 	}
 	if bare := m.withBareMajority(b); bare != nil {
@@ -102,16 +102,16 @@ func (m *measurement) measureSeed(b *baseline) {
 func (m *measurement) hasShownOverlap() bool { return m.overlap > 0 }
 
 // measureBaseline measures the grant, and the first of each distinct renewal. Later ones are measured if they differ.
-func (m *measurement) measureBaseline(b *baseline, wanted func(*entryEstimates) bool) {
+func (m *measurement) measureBaseline(b *baseline, wanted func(*requestEstimates) bool) {
 	m.show(func(o Observer) { o.seeBaseline(b) })
 	grant, ok := b.grant()
 	if !ok {
 		f := estimate{skipReason: ledger.NoRequest, seed: m.spec.seed, alone: b.alone}
-		m.entries[0].estimates = append(m.entries[0].estimates, f)
+		m.byRequest[0].estimates = append(m.byRequest[0].estimates, f)
 		return
 	}
 	var last *cutResult // the latest cut point that has a margin
-	note := func(t *entryEstimates, a cutPoint) *cutResult {
+	note := func(t *requestEstimates, a cutPoint) *cutResult {
 		if known, ok := t.lacksOnlyOverlap(m.testbed.Status() == target.Violated); ok {
 			drifting, at, _ := m.withDriftAtRenewal(b, a, known.margin.Lease)
 			t.estimates = append(t.estimates, m.seekOverlap(drifting, at, known))
@@ -130,8 +130,8 @@ func (m *measurement) measureBaseline(b *baseline, wanted func(*entryEstimates) 
 		last = cmp.Or(result, last)
 		return result
 	}
-	if wanted(m.entries[0]) {
-		note(m.entries[0], grant)
+	if wanted(m.byRequest[0]) {
+		note(m.byRequest[0], grant)
 	}
 	renewals := b.renewals()
 	for i, a := range renewals {
@@ -139,7 +139,7 @@ func (m *measurement) measureBaseline(b *baseline, wanted func(*entryEstimates) 
 		if slices.IndexFunc(renewals, isSame) < i || m.hasShownOverlap() {
 			continue
 		}
-		t := m.entryOf(a.renewal)
+		t := m.estimatesOf(a.renewal)
 		if t == nil || !wanted(t) {
 			continue
 		}
@@ -159,18 +159,18 @@ func (b *baseline) samples(points []cutPoint, isSame func(cutPoint) bool) []cutP
 	return slices.Delete(same, min(1, len(same)), max(min(1, len(same)), len(same)-1))
 }
 
-// entryOf returns the estimates about a renewal, or nil if there are too many.
-func (m *measurement) entryOf(id target.CallID) *entryEstimates {
-	i := slices.IndexFunc(m.entries, func(t *entryEstimates) bool { return t.renewal == id })
+// estimatesOf returns the estimates about a renewal, or nil if there are too many.
+func (m *measurement) estimatesOf(id target.CallID) *requestEstimates {
+	i := slices.IndexFunc(m.byRequest, func(t *requestEstimates) bool { return t.renewal == id })
 	if i < 0 {
-		i = len(m.entries)
+		i = len(m.byRequest)
 		e := &ledger.Entry{Subject: ledger.Work, Name: m.Work.Name, Renewal: id.String()}
-		m.entries = append(m.entries, &entryEstimates{Entry: e, renewal: id})
+		m.byRequest = append(m.byRequest, &requestEstimates{Entry: e, renewal: id})
 	}
-	busy := slices.DeleteFunc(slices.Clone(m.entries[:i]), (*entryEstimates).isIdle)
+	busy := slices.DeleteFunc(slices.Clone(m.byRequest[:i]), (*requestEstimates).isIdle)
 	if len(busy) > ledger.MaxRenewals || i > maxRequests {
-		m.entries[i].estimates = []estimate{{skipReason: ledger.Capped, alone: true}}
+		m.byRequest[i].estimates = []estimate{{skipReason: ledger.Capped, alone: true}}
 		return nil
 	}
-	return m.entries[i]
+	return m.byRequest[i]
 }

@@ -24,14 +24,14 @@ func (e *cutSearch) delayRetries(best *holderExit, q request) {
 			best.skipReason = ledger.NoDeadline
 			return
 		}
-		was := best.lastWorked()
-		retried.rivalBegins = best.rivalBegins
+		was := best.holderExits()
+		retried.rivalEnters = best.rivalEnters
 		best.trialResult, best.isRetried = retried, true
 		late := holderDelay{kind: lateReply, calls: []target.Target{again.Target}, at: again.answered}
 		if e.tryDelay(best, late, e.smallDelay()) != takesMargin {
 			best.skipReason = ledger.NoDeadline
 		}
-		best.byLateReplies += best.lastWorked() - was
+		best.byLateReplies += best.holderExits() - was
 		q = again
 	}
 }
@@ -53,7 +53,7 @@ func (e *cutSearch) retry(best holderExit, q request) (_ trialResult, again requ
 		if again.id.BySite() == q.id.BySite() && again.SentAt() >= q.SentAt()+late.by-2*e.smallDelay() {
 			t.cutLater += max(0, again.answered+1-from)
 			s := e.runTrial("see whether the retry moves only the deadline", t)
-			return s, again, s.lastWorked() > best.lastWorked() && e.getsIn(s, best.trialResult)
+			return s, again, s.holderExits() > best.holderExits() && e.getsIn(s, best.trialResult)
 		}
 	}
 	return trialResult{}, request{}, false

@@ -16,7 +16,7 @@ import (
 // rival asks at some time, or a fixed time after that.
 type trialAt func(at clock.Duration) trial
 
-// A rivalEntry is the trial in which a rival has begun the earliest so far.
+// A rivalEntry is the trial with the earliest entry so far, and what the search for it has learned about the rival.
 type rivalEntry struct {
 	trialResult
 	unpaused trialResult // the earliest that needs no pause of a rival, which would excuse an overlap
@@ -39,24 +39,24 @@ type rivalEntry struct {
 	at      clock.Duration // its argument
 }
 
-// findFirstRival returns the earliest rival in each way in which the lease can end: it runs out, or a machine that has
+// findEarliestEntry returns the earliest entry of a rival, over all ways in which the lease can end: it runs out, or a machine that has
 // granted it forgets that. Guesses are lengths of the lease.
-func (e *cutSearch) findFirstRival(plain trialResult, guesses []clock.Duration) rivalEntry {
-	best := e.findFirstRivalAfter(plain, guesses)
+func (e *cutSearch) findEarliestEntry(undelayed trialResult, guesses []clock.Duration) rivalEntry {
+	best := e.findEntryAfter(undelayed, guesses)
 	for _, grantorFault := range e.grantorFaults() {
 		if isMoved := best.trialAt != nil; isMoved && !e.letsRivalInEarlier(grantorFault, best) {
 			continue
 		}
-		ended := plain
+		ended := undelayed
 		ended.grantorFault = grantorFault
 		if !e.alone {
 			ended = e.runTrial("see what the peers do after the fault of a grantor", ended.trial)
 		}
-		if found := e.findFirstRivalAfter(ended, guesses); e.isEarlier(found, best) {
+		if found := e.findEntryAfter(ended, guesses); e.isEarlier(found, best) {
 			best = found
 		}
 	}
-	asksAtStart := best.isPrompt && best.rivalBegins-best.rival.starts[0] <= e.grantTime()
+	asksAtStart := best.isPrompt && best.rivalEnters-best.rival.starts[0] <= e.grantTime()
 	if mayHaveSchedule := !asksAtStart && !e.isOnRequest(); mayHaveSchedule && len(e.lateStarters) > 0 {
 		e.wakeScheduledRival(&best, trial{rival: unmovedRivals, grantorFault: best.grantorFault}, guesses)
 	}
@@ -64,7 +64,7 @@ func (e *cutSearch) findFirstRival(plain trialResult, guesses []clock.Duration) 
 }
 
 func (e *cutSearch) isEarlier(a, b rivalEntry) bool {
-	return a.rivalBegins < b.rivalBegins-e.precision()
+	return a.rivalEnters < b.rivalEnters-e.precision()
 }
 
 // letsRivalInEarlier reports whether a rival gets in earlier after the fault of a grantor: a little, or at once.
@@ -78,7 +78,7 @@ func (e *cutSearch) letsRivalInEarlier(grantorFault scenario.Fault, best rivalEn
 	return slices.ContainsFunc(trials, func(t trial) bool {
 		t.grantorFault = grantorFault
 		s := e.runTrial("see whether the fault of a grantor lets a rival in earlier", t)
-		return s.rivalBegins <= best.rivalBegins-e.smallDelay()/2
+		return s.rivalEnters <= best.rivalEnters-e.smallDelay()/2
 	})
 }
 
@@ -116,9 +116,9 @@ func (e *cutSearch) grantors() (clients []int) {
 	return clients
 }
 
-// findFirstRivalAfter tries one way to move a rival after another, until a rival is prompt. In the natural trial, none is
+// findEntryAfter tries one way to move a rival after another, until a rival is prompt. In the natural trial, none is
 // moved.
-func (e *cutSearch) findFirstRivalAfter(natural trialResult, guesses []clock.Duration) rivalEntry {
+func (e *cutSearch) findEntryAfter(natural trialResult, guesses []clock.Duration) rivalEntry {
 	best := rivalEntry{trialResult: natural, unpaused: natural}
 	awake := e.cut()
 	if len(e.lateStarters) > 0 {
@@ -128,12 +128,12 @@ func (e *cutSearch) findFirstRivalAfter(natural trialResult, guesses []clock.Dur
 		e.startRivalBeforeGrant(&best, lag)
 		awake = max(awake, best.at)
 	}
-	if best.rivalBegins == never && e.alone {
+	if best.rivalEnters == never && e.alone {
 		return best
 	}
 	others := e.rivals
 	if len(e.lateStarters) > 1 && !best.isPrompt { // the first may only prepare the way, as a reaper does
-		e.bisectRival(&best, starting(best.trial, 1), e.cut(), best.rivalBegins, 0, guesses)
+		e.bisectRival(&best, starting(best.trial, 1), e.cut(), best.rivalEnters, 0, guesses)
 	}
 	if e.alone {
 		others = others[:1]
@@ -152,7 +152,7 @@ func (e *cutSearch) wakeRivals(best *rivalEntry, others []int, awake clock.Durat
 		low, late, lag clock.Duration
 	}
 	var choices []choice
-	unpaused, latest, least := best.trial, min(best.rivalBegins, e.horizon()), never
+	unpaused, latest, least := best.trial, min(best.rivalEnters, e.horizon()), never
 	for _, rival := range slices.Backward(others) { // the unreachable voters come last in the list, and are the most eager
 		froms := []clock.Duration{awake, (awake + latest) / 2}
 		if from, ok := e.overdueFrom(rival); ok {
@@ -185,7 +185,7 @@ func (e *cutSearch) grantTime() clock.Duration { return 4*e.precision() + 2*e.co
 
 // lag returns how long after a late time a rival begins, or never.
 func (e *cutSearch) lag(k trialAt, late clock.Duration) clock.Duration {
-	begins := e.runTrial("see how long a rival needs once the lease is free", k(late)).rivalBegins
+	begins := e.runTrial("see how long a rival needs once the lease is free", k(late)).rivalEnters
 	if begins == never {
 		return never
 	}
@@ -213,39 +213,39 @@ func (e *cutSearch) bisectRival(best *rivalEntry, k trialAt, low, late, lag cloc
 	if lag == never {
 		return
 	}
-	work, soon := best.lastWorked(), e.grantTime()
-	own := rivalEntry{trialResult: trialResult{workTimes: workTimes{rivalBegins: never}}}
+	work, soon := best.holderExits(), e.grantTime()
+	own := rivalEntry{trialResult: trialResult{workTimes: workTimes{rivalEnters: never}}}
 	refused := clock.Duration(-1) // the latest time at which the rival had to ask again
 	ask := func(at clock.Duration) clock.Duration {
 		s := e.runTrial("bisect for the earliest rival that gets in", k(at))
-		if disturbsHolder := s.lastWorked() < work-e.smallDelay(); disturbsHolder {
+		if disturbsHolder := s.holderExits() < work-e.smallDelay(); disturbsHolder {
 			return never
 		}
-		if waitsLess := s.rivalBegins == own.rivalBegins && at > own.at; waitsLess || s.rivalBegins < own.rivalBegins {
+		if waitsLess := s.rivalEnters == own.rivalEnters && at > own.at; waitsLess || s.rivalEnters < own.rivalEnters {
 			own.trialResult, own.at = s, at
 		}
-		return s.rivalBegins
+		return s.rivalEnters
 	}
 	var times []clock.Duration
 	for _, lease := range guesses {
 		times = append(times, e.cut()+lease-lag)
 	}
 	if best.trialAt != nil {
-		times = slices.Insert(times, 0, best.rivalBegins-lag) // mostly, this way does no better
+		times = slices.Insert(times, 0, best.rivalEnters-lag) // mostly, this way does no better
 	}
 	e.bisect(low, late+2*e.precision(), times, func(at clock.Duration) (bool, clock.Duration) {
 		begins := ask(at)
 		inTime := begins <= at+lag+e.precision()+e.connectTime()/2
-		if asksAgain := !inTime && begins > own.rivalBegins+soon; asksAgain {
+		if asksAgain := !inTime && begins > own.rivalEnters+soon; asksAgain {
 			refused = max(refused, at)
 		}
 		return inTime, begins - lag
 	})
 	hasNoTimer := own.rival.pause.For == 0 && e.isEarlier(own, *best) // its program has just started
 	wasRefused := refused >= 0 && refused >= own.at-soon
-	beginsAtOnce := lag <= soon && own.rivalBegins-own.at <= soon
+	beginsAtOnce := lag <= soon && own.rivalEnters-own.at <= soon
 	e.keepIfEarlier(best, own, k, beginsAtOnce && (hasNoTimer || wasRefused))
-	isAsEarly := own.rivalBegins <= best.rivalBegins+e.smallDelay()
+	isAsEarly := own.rivalEnters <= best.rivalEnters+e.smallDelay()
 	best.isAtExpiry = best.isAtExpiry || best.isPrompt || wasRefused && isAsEarly
 }
 
@@ -258,7 +258,7 @@ func (e *cutSearch) keepIfEarlier(best *rivalEntry, found rivalEntry, k trialAt,
 	if best.rival.pause.For == 0 {
 		best.unpaused = best.trialResult
 	}
-	best.isPrompt = best.isPrompt || prompt && found.rivalBegins <= best.rivalBegins+e.smallDelay()
+	best.isPrompt = best.isPrompt || prompt && found.rivalEnters <= best.rivalEnters+e.smallDelay()
 }
 
 // lateRivals returns trials in which a rival asks at some time without a pause: one of its last requests before that is

@@ -34,7 +34,7 @@ func (e *cutSearch) skipRivalsWait(best *rivalEntry, base trialResult) {
 		return
 	}
 	best.waitsFrom = bursts[0].lastAnswered
-	hasNoWait := len(bursts) == 1 && base.rivalBegins-best.waitsFrom <= e.grantTime()
+	hasNoWait := len(bursts) == 1 && base.rivalEnters-best.waitsFrom <= e.grantTime()
 	if !isMovedByStart || hasNoWait {
 		return
 	}
@@ -45,7 +45,7 @@ func (e *cutSearch) skipRivalsWait(best *rivalEntry, base trialResult) {
 			continue
 		}
 		best.waitsFrom, best.isWaitTried = b.lastAnswered, true
-		e.hasTicker = s.rivalBegins < base.rivalBegins-e.smallDelay()/2
+		e.hasTicker = s.rivalEnters < base.rivalEnters-e.smallDelay()/2
 		if e.hasTicker {
 			e.bisectWait(best, base, delaying, e.smallDelay())
 			e.pauseBeforeGrant(best, base, b.first)
@@ -62,7 +62,7 @@ func (e *cutSearch) lastBursts(s trialResult) []burst {
 		return nil
 	}
 	var distinct, repeated []burst
-	requests := answeredRequests(e.lastRun, s.rivalClient, e.reachableHosts, s.rivalBegins)
+	requests := answeredRequests(e.lastRun, s.rivalClient, e.reachableHosts, s.rivalEnters)
 	for _, b := range burstsOf(requests, e.connectTime()) {
 		repeatsIt := func(later burst) bool { return later.first.id.ByStack() == b.first.id.ByStack() }
 		if slices.ContainsFunc(distinct, repeatsIt) {
@@ -129,8 +129,8 @@ func (e *cutSearch) pauseBeforeGrant(best *rivalEntry, base trialResult, q reque
 		earlier := starting(base.trial, 0)(max(0, starts-e.smallDelay()-(again-q.SentAt())+slack))
 		base = e.runTrial("let the rival get the lease in its second attempt", earlier)
 	}
-	if base.rivalBegins != never {
-		shortest := max(base.rivalBegins-best.rivalBegins+e.smallDelay(), e.settings.ShortestPause)
+	if base.rivalEnters != never {
+		shortest := max(base.rivalEnters-best.rivalEnters+e.smallDelay(), e.settings.ShortestPause)
 		e.bisectWait(best, base, e.pausingBefore(base.trial, q.SentAt()), shortest)
 	}
 }
@@ -151,17 +151,17 @@ func (e *cutSearch) secondAttempt(t trial, q request) clock.Duration {
 
 // bisectWait bisects for the most by which the work of a rival follows its earlier start.
 func (e *cutSearch) bisectWait(best *rivalEntry, base trialResult, earlier trialBy, shortest clock.Duration) {
-	wait := base.rivalBegins - best.waitsFrom - e.precision()
+	wait := base.rivalEnters - best.waitsFrom - e.precision()
 	e.bisect(shortest, wait, []clock.Duration{shortest, wait}, func(by clock.Duration) (bool, clock.Duration) {
 		s := e.runTrial("bisect for the longest wait that the rival can skip", earlier(by))
-		disturbsHolder := s.lastWorked() < base.lastWorked()-e.smallDelay()
-		if disturbsHolder || s.rivalBegins > base.rivalBegins-by+e.precision() {
+		disturbsHolder := s.holderExits() < base.holderExits()-e.smallDelay()
+		if disturbsHolder || s.rivalEnters > base.rivalEnters-by+e.precision() {
 			return true, never
 		}
-		if s.rival.pause.For == 0 && s.rivalBegins < best.unpaused.rivalBegins {
+		if s.rival.pause.For == 0 && s.rivalEnters < best.unpaused.rivalEnters {
 			best.unpaused = s
 		}
-		if s.rivalBegins < best.rivalBegins {
+		if s.rivalEnters < best.rivalEnters {
 			best.trialResult, best.trialAt, best.at = s, shifting(s.trial), s.rival.starts[0]
 		}
 		return false, never
@@ -186,13 +186,13 @@ func (r *rivalEntry) wait() clock.Duration {
 	if r.waitsFrom == 0 {
 		return 0
 	}
-	return max(0, r.rivalBegins-r.waitsFrom)
+	return max(0, r.rivalEnters-r.waitsFrom)
 }
 
 // noteWait writes the rival's wait into a margin, unless it is too short to tell from the time that a grant takes.
 func (r *cutResult) noteWait(m *ledger.Margin) {
 	m.RivalWait, m.MayWaitLess = 0, false
-	if wait := r.firstRival.wait(); wait > r.grantTime() {
-		m.RivalWait, m.MayWaitLess = wait, !r.firstRival.isWaitTried
+	if wait := r.entry.wait(); wait > r.grantTime() {
+		m.RivalWait, m.MayWaitLess = wait, !r.entry.isWaitTried
 	}
 }

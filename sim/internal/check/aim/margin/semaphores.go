@@ -45,11 +45,11 @@ func FillSlots(testbed Testbed, c Config) ledger.Reason {
 
 // latestWithoutPause returns the trial in which the holder leaves its section the latest, by a late reply to its grant.
 func (e *cutSearch) latestWithoutPause() trialResult {
-	plain := trial{rival: unmovedRivals}
-	last := e.runTrial("see how long the holder works when it is cut off", plain)
+	undelayed := trial{rival: unmovedRivals}
+	last := e.runTrial("see how long the holder works when it is cut off", undelayed)
 	reply := e.lateReply(e.groups()[0])
 	e.bisect(0, e.horizon()-e.cut(), nil, func(by clock.Duration) (bool, clock.Duration) {
-		s := e.runTrial("bisect for the longest delay that the holder tolerates", plain.with(reply, by))
+		s := e.runTrial("bisect for the longest delay that the holder tolerates", undelayed.with(reply, by))
 		if s.leftAt > last.leftAt {
 			last = s
 		}
