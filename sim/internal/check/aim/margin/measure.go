@@ -134,6 +134,7 @@ func (m *measurement) measureBaseline(b *baseline, wanted func(*requestEstimates
 		note(m.byRequest[0], grant)
 	}
 	renewals := b.renewals()
+	m.byRequest[0].IsOnlyCutPoint = len(renewals) == 0 && len(m.byRequest) == 1
 	for i, a := range renewals {
 		isSame := func(other cutPoint) bool { return other.renewal == a.renewal }
 		if slices.IndexFunc(renewals, isSame) < i || m.hasShownOverlap() {
