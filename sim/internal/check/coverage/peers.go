@@ -61,6 +61,7 @@ func (c *peerUse) addCall(h *history.History, call *history.Call) {
 		c.CallsFakes = true
 	case !call.ToPeer || event.IsToStore(h, call):
 		c.CallsStore = true
+	case event.Callee(h, call).User: // it grants no lease
 	case event.Callee(h, call).Host:
 		c.CallsFakes = true
 	case !caller.Host:
@@ -97,10 +98,7 @@ func (c *Coverage) partitionWarnings() (w Warnings) {
 // promisesCure returns a sentence, after a full stop, if p.Promises would give the margin that an entry lacks. Otherwise it returns "".
 func (c *Coverage) promisesCure(e *ledger.Entry) string {
 	mayHaveVoters := c.CallsPeers || c.CallsFakes && !c.CallsStore
-	needsOtherTest := []ledger.Reason{
-		ledger.OutOfTime, ledger.BeyondSize, ledger.NoRivals, ledger.NoOutage, ledger.Shared, ledger.DoneOnce, ledger.NeverExpires,
-	}
-	if !mayHaveVoters || c.isInSuite || c.IsInSuite || e.State != ledger.Skipped || slices.Contains(needsOtherTest, e.Reason) {
+	if !mayHaveVoters || c.isInSuite || c.IsInSuite || !wouldPromisesMeasure(e) {
 		return ""
 	}
 	if _, isPromised := c.Promised[target.Family(e.Name)]; isPromised {
@@ -111,4 +109,15 @@ func (c *Coverage) promisesCure(e *ledger.Entry) string {
 		grantor = "peers grant"
 	}
 	return ". If " + grantor + " the lease, report each grant with p.Promises, which gives the exact margin: see docs/peers.md"
+}
+
+// wouldPromisesMeasure reports whether an entry lacks its margin only because the search could not measure it from outside.
+func wouldPromisesMeasure(e *ledger.Entry) bool {
+	switch e.Reason {
+	case ledger.OutOfTime, ledger.BeyondSize, ledger.NoRivals, ledger.NoOutage, ledger.NotByClient: // the test must change
+		return false
+	case ledger.Shared, ledger.DoneOnce, ledger.NeverExpires: // the work has no margin
+		return false
+	}
+	return e.State == ledger.Skipped && !e.Reason.MayWorkLater() // that holder needs a deadline first
 }
