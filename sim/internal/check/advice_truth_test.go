@@ -6,7 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/clock"
 	"driftlock/internal/testkit/machines"
+	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -46,4 +48,38 @@ func TestNextHeartbeatIsNoRetry(t *testing.T) {
 			}
 		}
 	})).fails(t, "each beat counts once", "!safe to repeat")
+}
+
+func TestLeaderThatExtendsIsSeenToRenew(t *testing.T) {
+	machines.Thorough(t)
+	check(t, sim.Service().Length(30*time.Second).Recovery(15*time.Second), 0, func(p *sim.Process) {
+		lock, token := p.Lock(), redlock.Token{}
+		for p.Sleep(time.Second) == nil {
+			call, cancel := clock.WithTimeout(p.Context(), p.Clock(), time.Second)
+			token, _, _ = lock.AcquireOrExtend(call, "leader", token, 6*time.Second)
+			cancel()
+			if token.Remaining() > time.Second {
+				stays(time.Second)(p)
+			}
+		}
+		lock.Release(p.Context(), "leader", token)
+	}).hasNoFailedRun(t, `Margin: \d`, "!No renewal was seen")
+}
+
+// The work goes on for as long as its requests succeed, so only a holder that is cut off stops early.
+func TestWorkThatStopsWhenCutOffIsNotCalledBrief(t *testing.T) {
+	machines.Thorough(t)
+	check(t, sim.Service().Length(30*time.Second).Recovery(15*time.Second), 0, func(p *sim.Process) {
+		const renew = `if redis.call("GET", KEYS[1]) == ARGV[1] then return redis.call("EXPIRE", KEYS[1], 10) end return 0`
+		rdb := clientWithTimeout(p, 200*time.Millisecond)
+		if !setsLock(p, rdb) {
+			return
+		}
+		defer p.Critical("work")()
+		for range 10 {
+			if p.Sleep(leaseTTL/10) != nil || rdb.Eval(p.Context(), renew, []string{"lock"}, p.Name()).Val() != int64(1) {
+				return
+			}
+		}
+	}).hasNoFailedRun(t, "stops within half of its lease if its holder is cut off", "!it is brief")
 }
