@@ -100,12 +100,13 @@ var number = regexp.MustCompile(`\d+(\.\d+)?`)
 // Shape returns what log lines have in common that differ only in numbers.
 func Shape(text string) string { return number.ReplaceAllLiteralString(text, "0") }
 
-// longestWaitForRetry is enough for the default backoff of go-redis, and for the round trips that open a new connection. The same
-// command after a longer wait is probably a new one, such as the next heartbeat.
-func (c *Timeline) longestWaitForRetry() int64 {
-	const backoff, roundTrips = 100 * time.Millisecond, 5
-	request, reply := c.h.Scenario.Network.Request.Delay, c.h.Scenario.Network.Reply.Delay
-	return int64(backoff) + roundTrips*int64(max(request.Min, request.Mean, request.Max)+max(reply.Min, reply.Mean, reply.Max))
+// followsAtOnce reports whether a request that was served has followed the error of another as a retry of go-redis does: after a
+// short backoff, and the messages that open a new connection. After a longer wait it is probably a new command, such as the next
+// heartbeat.
+func (r *Request) followsAtOnce(failed *Request) bool {
+	const backoff, messages = 100 * time.Millisecond, 10
+	latency := r.Served.At - r.Left
+	return r.At-failed.Trip.Failed.At <= int64(backoff)+messages*latency
 }
 
 // Repeated returns a decisive Redis write that its sender has sent again for lack of a reply, and that the server has executed
@@ -118,8 +119,7 @@ func (c *Timeline) Repeated() *Request {
 		}
 		again := k.retry(r)
 		isSameCall := again != nil && again.For == r.For && again.Where() == r.Where()
-		isRetry := isSameCall && again.At-r.Trip.Failed.At <= c.longestWaitForRetry()
-		if isRetry && again.Served.Happened() && (r.Writes || again.Writes) {
+		if isSameCall && again.Served.Happened() && (r.Writes || again.Writes) && again.followsAtOnce(r) {
 			return r
 		}
 	}
