@@ -97,7 +97,12 @@ var workloadCalls = map[string]preparedCall{
 	"OpenMailbox": alone(func(p *sim.Process) { sim.OpenMailbox[int](p, "n") }),
 	"Send":        withMailbox(func(_ *sim.Process, box *sim.Mailbox[int]) { box.Send("c2", 1) }),
 	"Receive":     withMailbox(func(p *sim.Process, box *sim.Mailbox[int]) { box.Receive(p.Context()) }),
-	"Chan":        withMailbox(func(_ *sim.Process, box *sim.Mailbox[int]) { <-box.Chan() }),
+	"Chan": withMailbox(func(p *sim.Process, box *sim.Mailbox[int]) {
+		select {
+		case <-box.Chan():
+		case <-p.Context().Done():
+		}
+	}),
 	"Receive that times out": alone(func(p *sim.Process) {
 		ctx, cancel := context.WithTimeout(p.Context(), 700*time.Millisecond)
 		defer cancel()
