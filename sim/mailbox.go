@@ -43,7 +43,7 @@ import (
 //
 // simtest.Check aims faults at each kind of message: it delays the message, loses it, and pauses or crashes the sender.
 // Check also restarts each peer after a hundredth of the TTL, while the leases that the peer has granted still last.
-// simtest.Property has random faults, and needs many more cases for the same bugs. So prefer Check, or pass -rapid.checks=1000.
+// simtest.Property has random faults, and may need many more cases for such a bug. So prefer Check, or pass -rapid.checks=1000.
 //
 // No space duplicates a message by itself. If your transport can, add the rule network.Rule{Twice: true} with [Space.Edit].
 //
@@ -69,7 +69,7 @@ import (
 // its reply through one mailbox. If they have different types, let M be an interface.
 //
 // A lease that arrives unasked, such as the token of a ring, has no such margin. Check then fails with the warning
-// no-margin. Describe the lease with Promises, or accept the warning with simtest.AllowWarnings.
+// no-margin, which simtest.AllowWarnings accepts.
 type Mailbox[M any] struct {
 	p     *Process
 	name  string

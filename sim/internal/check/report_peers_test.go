@@ -161,6 +161,7 @@ func TestCallsOfALeaseThatOutlastsItsPromise(t *testing.T) {
 		}
 	})
 	says(t, report.Of(o, "here", nil), "^trusted-too-long", `heartbeatAck{Round: 5} .*heartbeat{Round: 6}, lost`, "!←")
+	says(t, pageOf(t, o), `"lane":1,"key":"leader","holder":0,"ends":"expired","promise":true`, `"message":{"to":1,`)
 }
 
 func TestMomentAmongPeers(t *testing.T) {
@@ -179,7 +180,7 @@ func TestMomentAmongPeers(t *testing.T) {
 		return m.String()
 	}
 	for i, e := range o.History.All {
-		if e.Kind == history.Carried { // without latency, only the step shows that the message is in flight
+		if e.Kind == history.Carried {
 			says(t, at(moment.Position{Step: i + 1}), `Network: c1 to c2 heartbeat{Note: "x+", Round: 7} sent at step`, "!Keys:")
 		}
 	}
@@ -207,7 +208,7 @@ func TestMessagesOverTCPAwaitNoReply(t *testing.T) {
 	says(t, shortTrace(o)+report.Of(o, "here", nil), "repeated messages", "!no reply", "!never received", "!heartbeat 15")
 }
 
-// electsFastest lets the peer lead whose timer fires first, so a peer with a slow clock never wins. A peer that acks a heartbeat
+// electsFastest lets the peer lead whose timer fires first, which favors a fast clock. A peer that acks a heartbeat
 // backs nobody else for a TTL.
 func electsFastest(allowance time.Duration, waitsAfterStart bool) sim.Workload {
 	return func(p *sim.Process) {
@@ -257,7 +258,7 @@ func electsFastest(allowance time.Duration, waitsAfterStart bool) sim.Workload {
 
 func threePeers() sim.Space { return sim.Service().Nodes(0, 0).Clients(3, 3).TTL(leaseTTL) }
 
-func TestMarginOfAPeerThatWinsOnlyWithAFastClock(t *testing.T) {
+func TestMarginAmongPeersWithMuchDrift(t *testing.T) {
 	thorough(t)
 	// With 10 % of drift, a promise lasts TTL / 1.1, so the allowance must be 2/11 of the TTL.
 	drifting := threePeers().Drift(10 * clock.Percent)

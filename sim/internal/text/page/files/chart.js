@@ -213,7 +213,8 @@ changes.addEventListener('load', () => {
   for (const name of names) html(keyMenu, 'option', { value: name }, name.slice(0, 40));
   keyMenu.hidden = names.size < 2;
   byId('exclusive-legend').hidden = !leases.some((l) => l.backed);
-  byId('key-legend').hidden = keys.length === 0;
+  byId('key-legend').hidden = !keys.some((k) => !k.promise);
+  byId('promise-legend').hidden = !keys.some((k) => k.promise);
   byId('allowance-legend').hidden = !hasDrift();
   byId('violation').hidden = violations.length === 0;
   byId('late-legend').hidden = !violations.some((x) => x.late);

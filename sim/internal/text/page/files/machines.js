@@ -120,8 +120,9 @@ function drawFlag(canvas, { pole, left, width, row, lines }, bottom) {
 function drawKeys(canvas, y) {
   const ofLock = view.run.keys.filter((k) => k.key === view.key); // none, if it is the name of a critical section
   for (const key of (ofLock.length ? ofLock : view.run.keys).filter(inSight)) {
-    const holder = view.run.lanes[key.holder]?.name ?? 'no lease';
-    const tip = `"${key.key}" of ${holder}: set at ${seconds(key.from)} s, ${key.ends} at ${seconds(key.to)} s`;
+    const holder = view.run.lanes[key.holder]?.name;
+    const origin = key.promise ? `promised to ${holder ?? 'nobody'}` : `of ${holder ?? 'no lease'}: set`;
+    const tip = `"${key.key}" ${origin} at ${seconds(key.from)} s, ${key.ends} at ${seconds(key.to)} s`;
     canvas.bar(key, { class: 'key', y: y(key.lane) - 3, height: 6, fill: colourOf(key.holder) }, tip);
     const x = canvas.x(key.to) - textWidth(key.ends) - 4;
     const remarkable = key.ends !== 'freed' && key.to < view.to;

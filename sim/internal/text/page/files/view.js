@@ -12,7 +12,7 @@ import { clamp } from '../../web/files/plot.js';
  * @typedef {{from: number, allowance?: number}} Term
  * @typedef {Span & {lane: number, key: string, exclusive: number, subject?: boolean, backed?: boolean,
  *   terms?: Term[]}} Lease
- * @typedef {Span & {lane: number, key: string, holder: number, ends: string}} StoredKey
+ * @typedef {Span & {lane: number, key: string, holder: number, ends: string, promise?: boolean}} StoredKey
  * @typedef {Span & {lane: number, text: string}} Fault
  * @typedef {Span & {lane: number, key: string, invariant: string, text: string, late?: Span, line: number,
  *   subject?: boolean}} Violation
