@@ -14,11 +14,13 @@ import (
 )
 
 // Length sets how long the run lasts. At that time, the contexts of all clients end.
+// Call it before you add faults, because the other methods refuse a time that the run doesn't reach.
 func (s *Scenario) Length(d time.Duration) { s.Until = clock.Duration(d) }
 
 // Start makes a client start its program at the given time, and not when the run begins.
 func (s *Scenario) Start(client string, at time.Duration) {
 	i := mustFind("client", client, s.clientNames())
+	s.mustReach(clock.Duration(at))
 	s.Clients = slices.Clone(s.Clients)
 	s.Clients[i].Start = clock.Duration(at)
 }
@@ -54,7 +56,7 @@ func (s *Scenario) Pause(machine string, at, lasts time.Duration) {
 }
 
 // Crash takes a client or a server down for a while, or for good if lasts is 0. A client then starts its program again.
-// A server comes back with the keys that it has saved.
+// A server comes back without its keys, unless you set its Persistence, as in sc.Nodes[0].Persistence = node.Always.
 func (s *Scenario) Crash(machine string, at, lasts time.Duration) {
 	s.addFault(Fault{Kind: Crash, On: machine, At: clock.Duration(at), For: clock.Duration(lasts)})
 }
@@ -72,13 +74,22 @@ func (s *Scenario) Partition(these, those []string, at, lasts time.Duration) {
 	for _, machine := range slices.Concat(these, those) {
 		mustFind("machine", machine, known)
 	}
+	s.mustReach(clock.Duration(at))
 	cut := network.Cut{From: slices.Clone(these), To: slices.Clone(those), At: clock.Duration(at), For: clock.Duration(lasts)}
 	s.Network.Cuts = append(slices.Clip(s.Network.Cuts), cut)
 }
 
 func (s *Scenario) addFault(f Fault) {
 	mustFind("machine", f.On, s.machineNames())
+	s.mustReach(f.At)
 	s.Faults = append(slices.Clip(s.Faults), f)
+}
+
+// mustReach panics if the run is over at that time. Check can't refuse all such times, because a saved scenario may have them.
+func (s *Scenario) mustReach(at clock.Duration) {
+	if at >= s.Until {
+		panic(fmt.Sprintf("scenario: %v is too late, because the run ends at %v: choose an earlier time, or call Length first", at, s.Until))
+	}
 }
 
 func (s *Scenario) clientNames() (names []string) {

@@ -44,9 +44,11 @@ func TestMethodsSetTheFieldsOfOneCopy(t *testing.T) {
 	}
 }
 
-func TestUnknownMachineIsRefused(t *testing.T) {
+func TestUnknownMachineOrLateTimeIsRefused(t *testing.T) {
 	sc := scenario.Plain(2, 3)
 	const noMachine = `scenario: no machine is called "c3": choose among c1, c2, A, B, C`
+	sc.Length(30 * time.Second)
+	const tooLate = "scenario: 30s is too late, because the run ends at 30s: choose an earlier time, or call Length first"
 	for _, c := range []struct {
 		call func()
 		want string
@@ -58,6 +60,11 @@ func TestUnknownMachineIsRefused(t *testing.T) {
 		{func() { sc.Crash("c3", 0, 0) }, noMachine},
 		{func() { sc.Partition([]string{"c3"}, []string{"A"}, 0, 0) }, noMachine},
 		{func() { sc.Partition([]string{"c1"}, []string{"A", "c3"}, 0, 0) }, noMachine},
+		{func() { sc.Start("c1", 30*time.Second) }, tooLate},
+		{func() { sc.Step("A", 30*time.Second, time.Second) }, tooLate},
+		{func() { sc.Pause("c1", 30*time.Second, time.Second) }, tooLate},
+		{func() { sc.Crash("A", 30*time.Second, 0) }, tooLate},
+		{func() { sc.Partition([]string{"c1"}, []string{"A"}, 30*time.Second, 0) }, tooLate},
 	} {
 		func() {
 			defer func() {
@@ -74,10 +81,10 @@ func TestUnknownMachineIsRefused(t *testing.T) {
 func TestFaultWithoutEffectIsRefused(t *testing.T) {
 	for name, edit := range map[string]func(*scenario.Scenario){
 		"a pause of no length":      func(sc *scenario.Scenario) { sc.Pause("c1", time.Second, 0) },
-		"a pause after the end":     func(sc *scenario.Scenario) { sc.Pause("c1", time.Hour, time.Second) },
+		"a pause after the end":     func(sc *scenario.Scenario) { sc.Pause("c1", 9*time.Second, 1); sc.Length(time.Second) },
 		"a crash before the start":  func(sc *scenario.Scenario) { sc.Crash("A", -time.Second, 0) },
 		"a step by nothing":         func(sc *scenario.Scenario) { sc.Step("A", time.Second, 0) },
-		"a start after the end":     func(sc *scenario.Scenario) { sc.Start("c1", time.Hour) },
+		"a start after the end":     func(sc *scenario.Scenario) { sc.Start("c1", 9*time.Second); sc.Length(time.Second) },
 		"a partition with one side": func(sc *scenario.Scenario) { sc.Partition([]string{"c1"}, nil, 0, 0) },
 	} {
 		sc := scenario.Plain(2, 3)

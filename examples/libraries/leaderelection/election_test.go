@@ -60,6 +60,7 @@ func candidate(renewDeadline time.Duration) sim.Workload {
 
 // cutOffLeader gives c1 a head start, and lets none of its requests arrive after 10 s.
 func cutOffLeader(sc *sim.Scenario) {
+	sc.Length(40 * time.Second)
 	for i, c := range sc.Clients {
 		sc.Start(c.Name, 0)
 		if i > 0 && !c.Host {
@@ -67,7 +68,6 @@ func cutOffLeader(sc *sim.Scenario) {
 		}
 	}
 	sc.Partition([]string{"c1"}, []string{"api"}, 10*time.Second, 0)
-	sc.Length(40 * time.Second)
 }
 
 // drifting has no late or lost reply, because that can give two leaders: see TestSweep.
