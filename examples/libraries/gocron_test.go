@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"driftlock/sim"
+	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 
 	"github.com/bsm/redislock"
@@ -13,7 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-var slowNetwork = faulty(5*time.Second).Latency(time.Millisecond, 500*time.Millisecond).With("slow")
+var slowNetwork = faulty(5*time.Second).Latency(time.Millisecond, 500*time.Millisecond).With(scenario.Slow)
 
 // The job takes 4 s under a lock of 5 s.
 func TestGocron(t *testing.T) {

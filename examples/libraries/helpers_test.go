@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"driftlock/sim"
+	"driftlock/sim/scenario"
 )
 
 // faulty has one server, and no suspends: the monotonic clock stops in one, so package time cannot withstand them.
 func faulty(ttl time.Duration) sim.Space {
-	return sim.Faulty().Nodes(1, 1).Clients(2, 3).TTL(ttl).Factor(0.01).Without("suspend")
+	return sim.Faulty().Nodes(1, 1).Clients(2, 3).TTL(ttl).Factor(0.01).Without(scenario.Suspend)
 }
 
 // sleep waits for d of package time, and returns false if ctx ends first.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"driftlock/sim"
+	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 
 	"github.com/redis/go-redis/v9"
@@ -15,7 +16,7 @@ import (
 	limiterredis "github.com/ulule/limiter/v3/drivers/store/redis"
 )
 
-var withoutCrashes = faulty(5 * time.Second).Without("crash") // the count outlives any quarantine
+var withoutCrashes = faulty(5 * time.Second).Without(scenario.Crash) // the count outlives any quarantine
 
 func refuseOnError(ctx context.Context, l *limiter.Limiter) bool {
 	result, err := l.Get(ctx, "api")

@@ -8,6 +8,7 @@ import (
 
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/scenario"
 	"driftlock/sim/simpg"
 	"driftlock/sim/simtest"
 
@@ -47,7 +48,7 @@ func checkDeposits(t *testing.T, space sim.Space, deposit Deposit) {
 // To see the report: FAIL=1 go test -run 'TestLostUpdate$' -rapid.seed=1 -rapid.nofailfile
 func TestLostUpdate(t *testing.T) {
 	meantToFail(t)
-	space := sim.Service().Durable().Without("partition") // a partition finds the bug too, but the manual shows the late UPDATE
+	space := sim.Service().Durable().Without(scenario.Partition) // a partition finds the bug too, but the manual shows the late UPDATE
 	checkDeposits(t, space, Plain)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/scenario"
 	"driftlock/sim/simpg"
 	"driftlock/sim/simtest"
 
@@ -28,7 +29,7 @@ func locked(p *sim.Process, work func(context.Context)) {
 
 func TestFailoverGivesTwoHolders(t *testing.T) {
 	meantToFail(t)
-	simtest.Check(t, sim.Service().With("failover"), func(p *sim.Process) {
+	simtest.Check(t, sim.Service().With(scenario.Failover), func(p *sim.Process) {
 		locked(p, func(ctx context.Context) {
 			defer p.Critical("deposit")()
 			<-ctx.Done()
@@ -38,7 +39,7 @@ func TestFailoverGivesTwoHolders(t *testing.T) {
 
 func checkUnderFailover(t *testing.T, deposit Deposit) {
 	needPostgres(t)
-	simtest.Check(t, sim.Service().With("failover"), func(p *sim.Process) {
+	simtest.Check(t, sim.Service().With(scenario.Failover), func(p *sim.Process) {
 		p.Cleanup(func() {
 			const differ = "SELECT balance, sum(amount) FROM account, ledger GROUP BY 1 HAVING balance <> sum(amount)"
 			if rows := simpg.Query(p, "db", differ); len(rows) > 0 {

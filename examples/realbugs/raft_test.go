@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"driftlock/sim"
+	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 
 	"github.com/hashicorp/raft"
@@ -48,7 +49,7 @@ func joinRaft(p *sim.Process) (*raft.Raft, error) {
 func TestRaftShutsDown(t *testing.T) {
 	onRequest(t)
 	space := sim.Service().Nodes(0, 0).Clients(3, 3).TTL(time.Second).Length(12 * time.Second).Recovery(15 * time.Second)
-	simtest.Check(t, space.With("slow", "pause"), func(p *sim.Process) {
+	simtest.Check(t, space.With(scenario.Slow, scenario.Pause), func(p *sim.Process) {
 		node, err := joinRaft(p)
 		if err != nil {
 			p.Fatalf("%v", err)

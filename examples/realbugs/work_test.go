@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"driftlock/sim"
+	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 
 	"github.com/gocraft/work"
@@ -21,7 +22,7 @@ func TestWorkDoesEachJob(t *testing.T) {
 func TestWorkSurvivesCrashes(t *testing.T) {
 	onRequest(t)
 	needsJobs(t)
-	simtest.Check(t, sim.Service().Calm().With("death", "restart").Recovery(12*time.Minute), enqueueAndWork)
+	simtest.Check(t, sim.Service().Calm().With(scenario.Death, scenario.Restart).Recovery(12*time.Minute), enqueueAndWork)
 }
 
 func enqueueAndWork(p *sim.Process) {

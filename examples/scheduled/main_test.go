@@ -8,6 +8,7 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	"driftlock/sim"
+	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 )
 
@@ -15,7 +16,7 @@ import (
 // A scheduler reads dates, so it keeps its production clock. p.Clock() is not a wall clock, and p.Context() would pass that
 // clock to OncePerTick.
 func TestEachTickRunsOnce(t *testing.T) {
-	simtest.Check(t, sim.DriftCovered().Clients(3, 3).Without("offset"), func(p *sim.Process) {
+	simtest.Check(t, sim.DriftCovered().Clients(3, 3).Without(scenario.ClockOffset), func(p *sim.Process) {
 		runs := sim.Shared(p, "runs", func() *ticks { return new(ticks) })
 		ctx := clockwork.AddToContext(p.Context(), clockwork.NewRealClock())
 		scheduler, err := schedule(ctx, p.Lock(), func() {

@@ -28,7 +28,7 @@ var (
 
 // The bug: go-redis sends a command again whose reply is lost, so that the inner leave counts twice.
 func TestReentrantLock(t *testing.T) {
-	show(t, oneServer.Without("suspend"), "two-holders", func(p *sim.Process, bug bool) {
+	show(t, oneServer.Without(scenario.Suspend), "two-holders", func(p *sim.Process, bug bool) {
 		options := redis.Options{Addr: "A:6379", ReadTimeout: ttl / 10, MaxRetries: -1}
 		if bug {
 			options.MaxRetries = 3

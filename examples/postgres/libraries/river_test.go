@@ -9,6 +9,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim"
+	"driftlock/sim/scenario"
 	"driftlock/sim/simpg"
 	"driftlock/sim/simtest"
 
@@ -72,7 +73,7 @@ func worker(p *sim.Process, worked *bool) {
 }
 
 func riverSpace() sim.Space {
-	return sim.Service().Nodes(0, 0).With("restart").Skew(time.Second).Recovery(3*time.Minute).
+	return sim.Service().Nodes(0, 0).With(scenario.Restart).Skew(time.Second).Recovery(3*time.Minute).
 		Latency(time.Millisecond, 5*time.Millisecond)
 }
 
