@@ -100,6 +100,14 @@ func storedWords(rt *rapid.T) int {
 	return unread.Len() + wordsAt(rt)
 }
 
+// unreadWords prints the stored words that a case has not read yet. It returns "" for a random case.
+func unreadWords(rt *rapid.T) string {
+	if unread := unreadField.of(rt); unread.IsValid() {
+		return fmt.Sprint(unread.Interface())
+	}
+	return ""
+}
+
 // isStored reports whether a case comes from a file or from shrinking.
 func isStored(rt *rapid.T) bool { return storedWords(rt) >= 0 }
 
