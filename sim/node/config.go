@@ -17,7 +17,7 @@ const (
 type Config struct {
 	Expiry       Expiry         `json:"expiry,omitzero"`
 	Persistence  Persistence    `json:"persistence,omitzero"`
-	Quarantine   clock.Duration `json:"quarantine,omitzero"`    // how long it refuses requests after a crash
+	Quarantine   clock.Duration `json:"quarantine,omitzero"`    // how long it refuses requests, counted from the start of a crash
 	QuarantineOn string         `json:"quarantine_on,omitzero"` // the clock that measures it: "boot" (the default), or "wall", which may jump
 
 	// TellsStart makes it report its run ID and uptime, as a Redis does that allows INFO. The lock then waits after a

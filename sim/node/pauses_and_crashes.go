@@ -70,6 +70,7 @@ func (m *Machine) Recovery(t int64) int64 {
 }
 
 // Booted returns when the machine last restarted before true time now, or 0 if it has not restarted.
+// A restart counts from the end of its quarantine.
 func (m *Machine) Booted(now int64) (at int64) {
 	for _, down := range m.Down {
 		if down.To <= now {

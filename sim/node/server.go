@@ -13,8 +13,9 @@ import (
 //
 //  1. Drop a request that arrives while the server is down, as Down.Contains reports.
 //  2. Hold back a request that arrives during a pause, until the time that Paused.Skip returns.
-//  3. When a crash has ended, call [Server.Restart].
-//  4. Call [Server.Execute].
+//  3. When a crash has ended, at the time that [Machine.Recovery] returns, call [Server.Restart].
+//  4. Answer with an error of your own if [Machine.Refusal] returns a fault. [OOM] refuses only acquires.
+//  5. Otherwise call [Server.Execute].
 type Server struct {
 	*Store
 	Machine
@@ -35,13 +36,15 @@ func NewServer(c Config, rate clock.Rate, faults ...Fault) *Server {
 
 // Execute executes a request at true time now, and sets the reply. It returns what the server's wall clock shows in
 // nanoseconds, and the millisecond of that clock at which the key will expire, as [Store.Do] does.
+//
+// It executes the request even if the server is down, paused or refusing requests: see the steps at [Server].
 func (s *Server) Execute(now int64, req *Request, reply *Reply) (wall, expires int64) {
 	wall = s.Wall.At(now)
 	return wall, s.Do(now, wall, req, reply)
 }
 
-// Restart removes the keys that the server has lost in a crash. With the persistence EverySecond or Snapshot, it keeps
-// the writes up to true time savedAt.
+// Restart removes the keys that the server has lost in a crash. Only p says which those are, so pass the Persistence of
+// the server's [Config]. With EverySecond or Snapshot, it keeps the writes up to true time savedAt.
 func (s *Server) Restart(now, savedAt int64, p Persistence) {
 	switch p {
 	case EverySecond, Snapshot:
