@@ -139,7 +139,7 @@ func (t *ownTest) testFlags(v view, task exchange.Task, answerFile string) ([]st
 		return nil, err
 	}
 	request, err := json.Marshal(exchange.Request{
-		Task: task, Test: t.name, AnswerFile: answerFile, Origin: origin, Program: argv(), Args: t.runArgs(), Filter: v.filter,
+		Task: task, Test: t.name, AnswerFile: answerFile, Origin: origin, Program: t.program(), Args: t.runArgs(), Filter: v.filter,
 	})
 	flags := []string{"-" + exchange.Flag + "=" + string(request), "-driftlock.at=" + v.at.String()}
 	if task != exchange.Diff {
@@ -152,6 +152,16 @@ func (t *ownTest) testFlags(v view, task exchange.Task, answerFile string) ([]st
 		return append(flags, "-rapid.checks=5", "-rapid.seed=1"), err
 	}
 	return append(flags, "-rapid.checks=1", "-rapid.seed=1"), err
+}
+
+// program returns the words that call replay in the commands that the test prints. A packed scenario has no path that leads
+// to the test, so those commands must change to its folder.
+func (t *ownTest) program() []string {
+	words := argv()
+	if exchange.IsPacked(t.source.Name) && words[0] == "go" {
+		return slices.Insert(words, 1, "-C", t.dir)
+	}
+	return words
 }
 
 // isShort reports whether the test runs with -short.

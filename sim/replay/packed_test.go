@@ -39,6 +39,9 @@ func replayFromLog(t *testing.T, test, log string) (command string) {
 	if commandRows.ReplaceAllString(ofLog, "") != commandRows.ReplaceAllString(ofFile, "") {
 		t.Errorf("the log gives\n%s\nand the file\n%s", ofLog, ofFile)
 	}
+	if strings.Contains(ofLog, "go tool replay run packed:") {
+		t.Errorf("a command doesn't change to the folder of the test:\n%s", ofLog)
+	}
 	return line[1]
 }
 
