@@ -2,13 +2,14 @@ package world
 
 import (
 	"context"
+	"iter"
+	"runtime" // Deterministic: only to end a coroutine.
+	"slices"
+
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/queue"
 	"driftlock/sim/scenario"
-	"iter"
-	"runtime" // Deterministic: only to end a coroutine.
-	"slices"
 )
 
 // The kinds of events of coroutines.
@@ -21,7 +22,6 @@ const (
 // coroutines is a Driver that runs one process at a time. A process gives way only in
 // park: when it sleeps, asks the servers or waits for an answer.
 type coroutines struct {
-	NoMachines
 	w       *World
 	clients []*coroutineClient
 
@@ -64,9 +64,6 @@ func newCoroutines(w *World) Driver {
 	w.Code = d.fire
 	return d
 }
-
-// Kind implements Driver.
-func (*coroutines) Kind() DriverKind { return OnCoroutines }
 
 // Run implements Driver.
 //

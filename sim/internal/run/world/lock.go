@@ -59,7 +59,7 @@ func (p *Process) locker(opts []redlock.Option) redlock.Locker {
 	}
 	transport := p.w.driver.Transport(p)
 	if s.Retry.Default {
-		transport = listener{transport.(driverTransport), p}
+		transport = listener{transport, p}
 	} else {
 		all = append(all, redlock.WithRetry(retryPolicy(s.Retry)))
 	}

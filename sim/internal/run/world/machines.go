@@ -1,31 +1,12 @@
 package world
 
 import (
-	"context"
 	"fmt"
 	"time"
 
-	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/inputs"
-	"driftlock/sim/internal/run/notes"
 )
-
-// NoMachines has the methods of a Driver that only matter on machines. The other drivers embed it.
-type NoMachines struct{}
-
-func (NoMachines) Reserve() (release func())        { return func() {} }
-func (NoMachines) Boot(*Process)                    {}
-func (NoMachines) Begins(*cluster.Client, *Process) {}
-func (NoMachines) IgnoresFailure() bool             { return false }
-func (NoMachines) Visit(_ *Process, f func())       { f() }
-func (NoMachines) Stacks(*cluster.Client) string    { return "" }
-func (NoMachines) Serving(context.Context) *Request { return nil }
-func (NoMachines) Deadline() *notes.Timer           { return nil }
-func (NoMachines) Leaks() []notes.Leak              { return nil }
-func (NoMachines) Piles() []notes.Pile              { return nil }
-func (NoMachines) Action() *inputs.Step             { return nil }
-func (NoMachines) TrueTime(time.Time) (int64, bool) { return 0, false }
 
 // A Request is what one machine has sent to another that listens.
 type Request struct {

@@ -53,7 +53,7 @@ func (b LockBuilder) isQuorumJudged(servers int) bool { return servers == len(b.
 
 // An ownTransport is the result of Process.Transport.
 type ownTransport struct {
-	driverTransport
+	Transport
 	LockBuilder
 }
 

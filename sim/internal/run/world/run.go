@@ -203,7 +203,7 @@ func (w *World) adoptsRegistry(err error) bool {
 func (r *Runner) newWorld() *World {
 	w := &World{Cluster: new(cluster.Cluster), locker: r.opts.locker, rules: r.opts.rules, runsSteps: r.Steps()}
 	w.tokens, w.databases, w.rules.RedlockOwners = map[string]uint64{}, map[string]int{}, new(sync.Map)
-	w.driver = r.opts.driver(w)
+	w.driver = withDefaults(r.opts.driver(w))
 	w.calls = callLog{recorded: !r.Steps(), numbers: map[callsite.Stack]int{}, byPath: map[callsite.Path]int{}}
 	w.watchdog.patience, w.watchdog.interrupt = r.opts.patience, w.interruptIfAsked
 	w.watchdog.advice = w.ifClockBlocks

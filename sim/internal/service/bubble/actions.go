@@ -17,7 +17,7 @@ func (p process) WorksFor(step *inputs.Step) {
 	scheduler.Current().Join(p)
 }
 
-// Action implements world.Driver. A goroutine that outlives its action no longer works for it, because the first
+// Action implements world.MachineDriver. A goroutine that outlives its action no longer works for it, because the first
 // action may have started a worker for all.
 func (d *machineDriver) Action() *inputs.Step {
 	p, _ := scheduler.CurrentProcess().(process)

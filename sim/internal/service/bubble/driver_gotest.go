@@ -18,7 +18,6 @@ import (
 // A bubbleDriver runs code in an ordinary build. Its goroutines run in parallel, and take turns to use the world.
 type bubbleDriver struct {
 	core
-	world.NoMachines
 	start time.Time   // when true time was 0
 	alarm *time.Timer // ends its sleep
 
@@ -31,9 +30,6 @@ type bubbleDriver struct {
 }
 
 var _ driver = (*bubbleDriver)(nil)
-
-// Kind implements world.Driver.
-func (*bubbleDriver) Kind() world.DriverKind { return world.InBubble }
 
 // Run implements world.Driver.
 func (d *bubbleDriver) Run(loop, cleanUp func()) error {
@@ -75,7 +71,7 @@ func (d *bubbleDriver) Enter(p *world.Process, what history.EventKind, about str
 	d.awaitTurn(p, what, about)
 }
 
-// OnStep implements world.Driver.
+// OnStep implements world.GoroutineDriver.
 func (d *bubbleDriver) OnStep(f func()) { d.onStep = f }
 
 // Fail implements world.Driver.

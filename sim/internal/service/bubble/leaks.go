@@ -25,7 +25,7 @@ import (
 // fewestLeaked is at how many instants the goroutines of a leak must have started.
 const fewestLeaked = 3
 
-// Leaks implements world.Driver.
+// Leaks implements world.MachineDriver.
 func (d *machineDriver) Leaks() (leaks []notes.Leak) {
 	calm := rules.CalmFrom(&d.w.Scenario)
 	p := pileFinder{quarter: calm + (d.Now()-calm)/4, half: calm + (d.Now()-calm)/2}
@@ -47,7 +47,7 @@ func (d *machineDriver) Leaks() (leaks []notes.Leak) {
 	return leaks
 }
 
-// Piles implements world.Driver. A goroutine that only sleeps ends by itself.
+// Piles implements world.MachineDriver. A goroutine that only sleeps ends by itself.
 func (d *machineDriver) Piles() (piles []notes.Pile) {
 	sc := &d.w.Scenario
 	if sc.Service.Probes == 0 {

@@ -71,7 +71,7 @@ func (d *core) postOffice() *postOffice {
 	return d.mail
 }
 
-// Post implements world.Driver. On a machine, a goroutine may wait while it holds a mutex.
+// Post implements world.GoroutineDriver. On a machine, a goroutine may wait while it holds a mutex.
 func (d *machineDriver) Post(p *world.Process, mail world.Mail) {
 	l := d.newLetter(p, mail)
 	d.Enter(p, history.Requested, mail.To)
@@ -79,7 +79,7 @@ func (d *machineDriver) Post(p *world.Process, mail world.Mail) {
 	l.send()
 }
 
-// Post implements world.Driver. It takes no turn, because the caller may hold a mutex. The letter leaves with the others of
+// Post implements world.GoroutineDriver. It takes no turn, because the caller may hold a mutex. The letter leaves with the others of
 // its process, when all code waits.
 func (d *bubbleDriver) Post(p *world.Process, mail world.Mail) {
 	const mostUnsent = 1024
@@ -271,7 +271,7 @@ func (l *letter) put(receiver *cluster.Client) {
 	c.Trip.Mail.Order = office.delivered
 }
 
-// AwaitMail implements world.Driver.
+// AwaitMail implements world.GoroutineDriver.
 func (d *core) AwaitMail(ctx context.Context, p *world.Process, wait world.MailWait) error {
 	nth := d.sequence.Add(1)
 	if ctx.Err() == nil && wait(d.ended) {

@@ -15,7 +15,7 @@ import (
 // connections that a fault has ended, and in p.Cleanup no message travels any more. So what a check writes to a
 // connection does not cross the network: the server executes it at once, in a session of its own.
 
-// BeginsCheck implements world.Driver.
+// BeginsCheck implements world.GoroutineDriver.
 func (d *bubbleDriver) BeginsCheck(p, _ *world.Process) {
 	id := callsite.Goroutine()
 	d.mu.Lock()
@@ -41,7 +41,7 @@ func (d *bubbleDriver) enterCheck() bool {
 	return p != nil
 }
 
-// BeginsCheck implements world.Driver. A check has a machine of its own, and the variables of its author.
+// BeginsCheck implements world.GoroutineDriver. A check has a machine of its own, and the variables of its author.
 func (d *machineDriver) BeginsCheck(p, author *world.Process) {
 	d.fleet.Acquire()
 	if self := scheduler.CurrentProcess().(process); self.OwnsVariables() && p != author {

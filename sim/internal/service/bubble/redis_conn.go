@@ -89,7 +89,7 @@ type conn struct {
 	writeDeadline   time.Time
 }
 
-// Dial implements world.Driver.
+// Dial implements world.GoroutineDriver.
 func (d *core) Dial(ctx context.Context, p *world.Process, name string) (net.Conn, error) {
 	c := &conn{d: d, p: p, name: name, at: slices.Index(p.Nodes(), name), connected: make(chan bool, 1)}
 	if c.at < 0 {
