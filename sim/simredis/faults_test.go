@@ -8,7 +8,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim"
-	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/run/runner"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
@@ -239,7 +239,7 @@ func TestCommandsWithoutExactCounterpart(t *testing.T) {
 }
 
 func TestVerdictFollowsALockInAHash(t *testing.T) {
-	h, err := world.Run(plain(1), simtest.InBubble(t), simtest.LockKeys("k"), sim.Do(func(p *sim.Process) {
+	h, err := runner.Run(plain(1), simtest.InBubble(t), simtest.LockKeys("k"), sim.Do(func(p *sim.Process) {
 		u := newUser(t, p)
 		for range 2 {
 			u.do("hincrby k me 1")

@@ -14,7 +14,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/run/runner"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -41,7 +41,7 @@ func plain(nodes int) scenario.Scenario {
 
 func run(t *testing.T, sc scenario.Scenario, w sim.Workload) *history.History {
 	t.Helper()
-	h, err := world.Run(sc, simtest.InBubble(t), sim.Do(w))
+	h, err := runner.Run(sc, simtest.InBubble(t), sim.Do(w))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"driftlock/sim"
-	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/run/runner"
 	"driftlock/sim/internal/text/page"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
@@ -19,7 +19,7 @@ import (
 func TestEachKeyOfALeaseHasItsHolder(t *testing.T) {
 	sc := scenario.Plain(1, 1)
 	sc.Clients[0].Steps, sc.Network = nil, scenario.Scenario{}.Network
-	h, err := world.Run(sc, simtest.InBubble(t), simtest.LockKeys("lock"), sim.Do(func(p *sim.Process) {
+	h, err := runner.Run(sc, simtest.InBubble(t), simtest.LockKeys("lock"), sim.Do(func(p *sim.Process) {
 		rdb := simredis.Client(p, "A")
 		for _, value := range []string{"first", "second"} {
 			rdb.SetNX(p.Context(), "lock", value, 5*time.Second)

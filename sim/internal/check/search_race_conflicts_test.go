@@ -6,7 +6,7 @@ import (
 
 	"driftlock/sim"
 	"driftlock/sim/internal/check/aim/race"
-	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/run/runner"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -17,7 +17,7 @@ import (
 // footprints sends each text as one message, with a semicolon between the commands of a transaction.
 func footprints(t *testing.T, messages ...string) (all []race.Footprint) {
 	const script = "SCRIPT"
-	h, err := world.Run(scenario.Plain(1, 1), simtest.InBubble(t), sim.Do(func(p *sim.Process) {
+	h, err := runner.Run(scenario.Plain(1, 1), simtest.InBubble(t), sim.Do(func(p *sim.Process) {
 		rdb := simredis.Client(p, "A")
 		for _, message := range messages {
 			pipe := map[bool]func() redis.Pipeliner{false: rdb.Pipeline, true: rdb.TxPipeline}[strings.Contains(message, ";")]()

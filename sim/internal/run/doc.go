@@ -1,10 +1,11 @@
 // Package run has no code. Its folders turn a scenario into a history. These make the run:
 //
-//	world      runs the code of the clients; start here
+//	world      the event loop, and the processes of the clients; start here
+//	coroutine  the default driver, which runs the code of those processes
+//	runner     puts a world together, and starts its runs
 //	cluster    the servers, the messages and the faults
 //	machine    what a machine's clocks show, and when it runs
 //	queue      the events to come, in order
-//	wall       the times of Process.WallClock outside full simulation
 //	flawed     a lock with bugs that can be switched on, to test the simulator
 //	endpoint   what a simulated Redis gets from its machine
 //

@@ -5,7 +5,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/testkit"
-	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/run/runner"
 )
 
 // Each of many clients waits for a little longer than each of a few, so it may have up to twice their events.
@@ -13,7 +13,7 @@ func TestEventsGrowWithTheClientsAndNotWithTheirSquare(t *testing.T) {
 	testkit.Thorough(t)
 	events := func(clients int) (sum int) {
 		for seed := range uint64(40) {
-			h, err := world.Run(Generate(Drift(clock.Percent).Clients(clients, clients), seed))
+			h, err := runner.Run(Generate(Drift(clock.Percent).Clients(clients, clients), seed))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -57,9 +57,9 @@ func (w *World) standsStill() bool {
 	return tooManyEvents || w.limits.turns > w.limits.atOneInstant
 }
 
-// overLimit reports whether the run has reached a limit. The first call that finds so closes the history, and
+// OverLimit reports whether the run has reached a limit. The first call that finds so closes the history, and
 // keeps the error.
-func (w *World) overLimit() bool {
+func (w *World) OverLimit() bool {
 	if !w.History.Full && len(w.History.Calls) < maxCalls && !w.standsStill() {
 		return false
 	}

@@ -1,15 +1,18 @@
-package world
+package world_test
 
 import (
-	"driftlock/clock"
-	"driftlock/internal/testkit"
-	"driftlock/internal/testkit/machines"
-	"driftlock/sim/scenario"
 	"errors"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"driftlock/clock"
+	"driftlock/internal/testkit"
+	"driftlock/internal/testkit/machines"
+	"driftlock/sim/internal/run/runner"
+	"driftlock/sim/internal/run/world"
+	"driftlock/sim/scenario"
 )
 
 // TestStuck: if a process blocks on something outside of the simulation, the error shows its
@@ -23,54 +26,50 @@ func TestStuck(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		line string // of the stack
-		do   Workload
+		do   world.Workload
 	}{
-		{"channel", "chan receive", func(p *Process) { <-make(chan int) }},
-		{"mutex", "Mutex", func(p *Process) { mu.Lock() }},
-		{"real time", "time.Sleep", func(p *Process) { time.Sleep(time.Hour) }},
-		{"channel in a timer", "TestStuck.func4.1", func(p *Process) {
+		{"channel", "chan receive", func(p *world.Process) { <-make(chan int) }},
+		{"mutex", "Mutex", func(p *world.Process) { mu.Lock() }},
+		{"real time", "time.Sleep", func(p *world.Process) { time.Sleep(time.Hour) }},
+		{"channel in a timer", "TestStuck.func4.1", func(p *world.Process) {
 			p.Clock().AfterFunc(time.Second, func() { <-make(chan int) })
 			p.Sleep(time.Minute)
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			_, err := Run(scenario.Plain(1, 3), Do(c.do), impatient)
-			if !errors.Is(err, ErrStuck) || !strings.Contains(err.Error(), c.line) {
+			_, err := runner.Run(scenario.Plain(1, 3), world.Do(c.do), world.Impatient)
+			if !errors.Is(err, world.ErrStuck) || !strings.Contains(err.Error(), c.line) {
 				t.Errorf("%v", err)
 			}
 		})
 	}
 }
 
-// impatient makes a run count as stuck after a second.
-func impatient(o *options) { o.patience = time.Second }
-
 // TestTooLong: if code never waits, or timers set each other for ever, the run ends with an
 // error before it fills the memory.
 func TestTooLong(t *testing.T) {
 	t.Parallel()
-	for name, w := range map[string]Workload{
-		"reads the clock": func(p *Process) {
+	for name, w := range map[string]world.Workload{
+		"reads the clock": func(p *world.Process) {
 			for until := p.Clock().Now().Add(time.Second); p.Clock().Now().Before(until); {
 			}
 		},
-		"sets a timer in a timer": func(p *Process) {
+		"sets a timer in a timer": func(p *world.Process) {
 			var again func()
 			again = func() { clock.Go(p.Clock(), again) }
 			again()
 			p.Sleep(time.Second)
 		},
-		"works long": func(p *Process) {
+		"works long": func(p *world.Process) {
 			for p.Context().Err() == nil {
 				p.Sleep(time.Microsecond)
 			}
 		},
 	} {
-		r := NewRunner(Do(w))
-		r.opts.most = 100_000
-		if _, err := r.Run(scenario.Plain(1, 3)); !errors.Is(err, ErrTooLong) {
-			t.Errorf("%s: %v, want %v", name, err, ErrTooLong)
+		r := runner.New(world.Do(w), world.WithFewerEvents(100_000, nil))
+		if _, err := r.Run(scenario.Plain(1, 3)); !errors.Is(err, world.ErrTooLong) {
+			t.Errorf("%s: %v, want %v", name, err, world.ErrTooLong)
 		}
 		r.Close()
 	}
@@ -83,12 +82,11 @@ func TestTooManySteps(t *testing.T) {
 		{{Do: "sleep", For: 1}},
 		{{Do: "acquire", Key: "k"}, {Do: "release", Key: "k"}},
 	} {
-		r := NewRunner()
-		r.opts.most = 10_000
+		r := runner.New(world.WithFewerEvents(10_000, nil))
 		sc := scenario.Plain(1, 3)
 		sc.Clients[0].Repeat, sc.Clients[0].Steps, sc.Until = 1_000_000, steps, clock.Duration(time.Hour)
-		if _, err := r.Run(sc); !errors.Is(err, ErrTooLong) {
-			t.Errorf("%v: %v, want %v", steps, err, ErrTooLong)
+		if _, err := r.Run(sc); !errors.Is(err, world.ErrTooLong) {
+			t.Errorf("%v: %v, want %v", steps, err, world.ErrTooLong)
 		}
 		if h, err := r.Run(scenario.Plain(3, 5)); err != nil || h.Len() == 0 {
 			t.Errorf("after %v: %v", steps, err)
@@ -100,23 +98,23 @@ func TestTooManySteps(t *testing.T) {
 // TestStandstill: a loop in which no time passes is reported as such, long before the event limit.
 func TestStandstill(t *testing.T) {
 	t.Parallel()
-	for name, w := range map[string]Workload{
-		"polls its token": func(p *Process) {
+	for name, w := range map[string]world.Workload{
+		"polls its token": func(p *world.Process) {
 			lock := p.Lock()
 			token, _ := lock.Acquire(p.Context(), "k", time.Second)
 			defer lock.Release(p.Context(), "k", token)
 			for token.Valid() {
 			}
 		},
-		"sets a timer in a timer": func(p *Process) {
+		"sets a timer in a timer": func(p *world.Process) {
 			var again func()
 			again = func() { clock.Go(p.Clock(), again) }
 			again()
 			p.Sleep(time.Second)
 		},
 	} {
-		_, err := Run(scenario.Plain(1, 3), Do(w))
-		if !errors.Is(err, ErrTooLong) || !strings.Contains(err.Error(), "time stands still") {
+		_, err := runner.Run(scenario.Plain(1, 3), world.Do(w))
+		if !errors.Is(err, world.ErrTooLong) || !strings.Contains(err.Error(), "time stands still") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -129,8 +127,8 @@ func TestEventLimitAtEveryStep(t *testing.T) {
 	sc.Until = clock.Duration(time.Hour)
 	sc.Clients[0].Steps = []scenario.Step{{Do: "acquire", Key: "k"}, {Do: "watch", Key: "k", For: sc.Until}}
 	for most := 1; most < 300; most++ {
-		_, err := Run(sc, func(o *options) { o.most = most })
-		if !errors.Is(err, ErrTooLong) || !strings.Contains(err.Error(), "limit of") {
+		_, err := runner.Run(sc, world.WithFewerEvents(most, nil))
+		if !errors.Is(err, world.ErrTooLong) || !strings.Contains(err.Error(), "limit of") {
 			t.Fatalf("at most %d events: %v", most, err)
 		}
 	}

@@ -3,10 +3,10 @@
 package world
 
 import (
-	"driftlock/clock"
 	"fmt"
-	"runtime"
 	"strings"
+
+	"driftlock/clock"
 )
 
 // A Panic is the panic of a process. Run passes the value on. The function given to OnPanic gets the
@@ -17,23 +17,6 @@ type Panic struct {
 	Step    int    // the last step before it
 	At      int64  // true time in nanoseconds
 	Stack   string // of the process
-}
-
-// panicking reports whether the caller runs because of a panic.
-func panicking() bool {
-	var pcs [64]uintptr
-	for skip := 1; ; skip += len(pcs) {
-		n := runtime.Callers(skip, pcs[:])
-		for frames, more := runtime.CallersFrames(pcs[:n]), n > 0; more; {
-			var f runtime.Frame
-			if f, more = frames.Next(); f.Function == "runtime.gopanic" {
-				return true
-			}
-		}
-		if n < len(pcs) {
-			return false
-		}
-	}
 }
 
 // String returns who panicked, when, and the stack.

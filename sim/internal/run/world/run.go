@@ -103,14 +103,6 @@ func (o *options) workload(c *scenario.Client) Workload {
 	return steps
 }
 
-// Run runs a scenario to its end. A violation is no error: the verdict tells of it. Run passes on
-// a panic of a process, and also runtime.Goexit, which t.FailNow calls.
-func Run(sc scenario.Scenario, opts ...Option) (*history.History, error) {
-	r := NewRunner(opts...)
-	defer r.Close()
-	return r.Run(sc)
-}
-
 // A Runner runs one scenario after another, and keeps its memory. Only one goroutine may use it at a
 // time.
 type Runner struct {
@@ -119,9 +111,9 @@ type Runner struct {
 	last *history.History
 }
 
-// NewRunner returns a Runner. Close it when you don't need it any more.
-func NewRunner(opts ...Option) *Runner {
-	r := &Runner{opts: options{driver: newCoroutines, most: MaxEvents, patience: stuckAfter}}
+// NewRunner returns a Runner with a default driver, which [DrivenBy] replaces. Package runner calls it.
+func NewRunner(driver func(*World) Driver, opts ...Option) *Runner {
+	r := &Runner{opts: options{driver: driver, most: MaxEvents, patience: stuckAfter}}
 	for _, f := range opts {
 		f(&r.opts)
 	}
@@ -143,7 +135,8 @@ const keepEvents = 4096
 // memory of a search would grow with its longest run.
 func oversized(h *history.History) bool { return cap(h.All) > max(keepEvents, 8*len(h.All)) }
 
-// Run runs a scenario, as the function Run does. The history is valid until the next call.
+// Run runs a scenario to its end. A violation is no error: the verdict tells of it. Run passes on a panic of a process, and
+// also runtime.Goexit, which t.FailNow calls. The history is valid until the next call.
 func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
 	if err := r.opts.rules.Invalid; err != nil {
 		return nil, err

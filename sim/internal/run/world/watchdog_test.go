@@ -1,4 +1,4 @@
-package world
+package world_test
 
 import (
 	"errors"
@@ -9,6 +9,8 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/internal/run/runner"
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/scenario"
 
 	"github.com/jonboulle/clockwork"
@@ -16,20 +18,20 @@ import (
 
 func TestRealSleepNamesTheCure(t *testing.T) {
 	t.Parallel()
-	for name, work := range map[string]Workload{
-		"once": func(*Process) { time.Sleep(time.Hour) },
-		"short and often": func(p *Process) {
+	for name, work := range map[string]world.Workload{
+		"once": func(*world.Process) { time.Sleep(time.Hour) },
+		"short and often": func(p *world.Process) {
 			for p.Sleep(10*time.Microsecond) == nil {
 				time.Sleep(100 * time.Microsecond)
 			}
 		},
-		"in a timer": func(p *Process) {
+		"in a timer": func(p *world.Process) {
 			p.Clock().AfterFunc(0, func() { time.Sleep(time.Hour) })
 			p.Sleep(time.Second)
 		},
 	} {
-		_, err := Run(scenario.Plain(1, 3), Do(work))
-		if !errors.Is(err, ErrStuck) {
+		_, err := runner.Run(scenario.Plain(1, 3), world.Do(work))
+		if !errors.Is(err, world.ErrStuck) {
 			t.Fatalf("%s: got %v, want ErrStuck", name, err)
 		}
 		for _, want := range []string{"simtest.InBubble", "watchdog_test.go"} {
@@ -42,31 +44,12 @@ func TestRealSleepNamesTheCure(t *testing.T) {
 
 func TestSleepOfAnotherRunIsNotBlamed(t *testing.T) {
 	t.Parallel()
-	if _, err := Run(scenario.Plain(1, 3), Do(func(*Process) { time.Sleep(time.Hour) })); err == nil {
+	if _, err := runner.Run(scenario.Plain(1, 3), world.Do(func(*world.Process) { time.Sleep(time.Hour) })); err == nil {
 		t.Fatal("the sleep was not noticed")
 	}
-	slow := func(*Process) { <-time.After(100 * time.Millisecond) } // so that the stacks are sampled
-	if _, err := Run(scenario.Plain(1, 3), Do(slow)); err != nil {
+	slow := func(*world.Process) { <-time.After(100 * time.Millisecond) } // so that the stacks are sampled
+	if _, err := runner.Run(scenario.Plain(1, 3), world.Do(slow)); err != nil {
 		t.Error(err)
-	}
-}
-
-func TestBreakpointIsNoStall(t *testing.T) {
-	var s stall
-	for _, step := range []struct {
-		gap   time.Duration
-		pulse uint64
-		want  time.Duration
-	}{
-		{slowTick, 0, slowTick},
-		{slowTick, 0, 2 * slowTick},
-		{time.Minute, 0, 0}, // at a breakpoint
-		{slowTick, 0, slowTick},
-		{slowTick, 1, 0},
-	} {
-		if s.tick(s.lastTick.Add(step.gap), step.pulse); s.length != step.want {
-			t.Errorf("%+v: the stall lasts %v", step, s.length)
-		}
 	}
 }
 
@@ -89,25 +72,24 @@ func TestStuckObserverNamesTheOption(t *testing.T) {
 	const option = `simtest.AllowWarnings("unjudged-clock")`
 	opens := make(chan struct{})
 	defer close(opens)
-	impatient := func(o *options) { o.patience = time.Second }
-	holdsTooLong := Do(func(p *Process) {
+	holdsTooLong := world.Do(func(p *world.Process) {
 		own := blockingClock{p.Clock(), new(false), opens}
 		p.Lock(redlock.WithClock(own)).TryAcquire(p.Context(), "k", 10*time.Second)
 		*own.isClosed = true
 		p.Sleep(11 * time.Second)
 	})
-	_, err := Run(scenario.Plain(1, 3), holdsTooLong, impatient)
-	if !errors.Is(err, ErrStuck) || !strings.Contains(err.Error(), option) {
+	_, err := runner.Run(scenario.Plain(1, 3), holdsTooLong, world.Impatient)
+	if !errors.Is(err, world.ErrStuck) || !strings.Contains(err.Error(), option) {
 		t.Errorf("want a stuck run that names the option, got %v", err)
 	}
 
-	allowed := WithRules(func(c *config.Config) { c.AllowedWarnings = rules.Allowances{rules.UnjudgedClock} })
-	if _, err := Run(scenario.Plain(1, 3), holdsTooLong, allowed); err != nil {
+	allowed := world.WithRules(func(c *config.Config) { c.AllowedWarnings = rules.Allowances{rules.UnjudgedClock} })
+	if _, err := runner.Run(scenario.Plain(1, 3), holdsTooLong, allowed); err != nil {
 		t.Errorf("with the option: %v", err)
 	}
 
-	_, err = Run(scenario.Plain(1, 3), Do(func(*Process) { <-opens }), impatient)
-	if !errors.Is(err, ErrStuck) || strings.Contains(err.Error(), option) {
+	_, err = runner.Run(scenario.Plain(1, 3), world.Do(func(*world.Process) { <-opens }), world.Impatient)
+	if !errors.Is(err, world.ErrStuck) || strings.Contains(err.Error(), option) {
 		t.Errorf("want a stuck run that does not name the option, got %v", err)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/runner"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/scheduler"
 	"driftlock/sim/internal/verdict"
@@ -262,7 +263,7 @@ func TestParallelRunsRepeat(t *testing.T) {
 			t.Parallel()
 			sc := scenario.Plain(3, 1)
 			for sc.Seed = range uint64(200) {
-				h, err := world.Run(sc, simtest.InBubble(t), sim.Do(racy))
+				h, err := runner.Run(sc, simtest.InBubble(t), sim.Do(racy))
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -15,7 +15,7 @@ import (
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/run/runner"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
@@ -24,7 +24,7 @@ import (
 // runPeers runs a workload on a scenario that must not fail.
 func runPeers(t *testing.T, sc scenario.Scenario, w sim.Workload, options ...sim.Option) *history.History {
 	t.Helper()
-	h, err := world.Run(sc, append(options, simtest.InBubble(t), sim.Do(w))...)
+	h, err := runner.Run(sc, append(options, simtest.InBubble(t), sim.Do(w))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -229,5 +229,5 @@ func TestMisusedMailbox(t *testing.T) {
 
 func TestMailboxNeedsSimtest(t *testing.T) {
 	defer func() { child.Match(t, fmt.Sprint(recover()), "sim.Mailbox needs package simtest") }()
-	world.Run(scenario.Plain(2, 1), sim.Do(func(p *sim.Process) { sim.OpenMailbox[int](p, "n").Send("c2", 1) }))
+	runner.Run(scenario.Plain(2, 1), sim.Do(func(p *sim.Process) { sim.OpenMailbox[int](p, "n").Send("c2", 1) }))
 }

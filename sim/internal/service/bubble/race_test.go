@@ -15,7 +15,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/run/racedetector"
-	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/run/runner"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 )
@@ -94,7 +94,7 @@ func TestNoFalseRace(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			for _, aimed := range []scenario.AimedKind{"", fault.PauseBefore, fault.PauseAfterReply, fault.CrashAfter} {
 				var made atomic.Int64
-				h, err := world.Run(busyScenario(aimed), simtest.InBubble(t), sim.Do(besideNoise(calls[name], &made)))
+				h, err := runner.Run(busyScenario(aimed), simtest.InBubble(t), sim.Do(besideNoise(calls[name], &made)))
 				if err != nil {
 					t.Fatal(aimed, err)
 				}
@@ -111,7 +111,7 @@ func TestNoFalseRaceInFailure(t *testing.T) {
 	for name, prepare := range failingCalls {
 		t.Run(name, func(t *testing.T) {
 			defer func() { child.Match(t, fmt.Sprint(recover()), name) }()
-			world.Run(busyScenario(fault.PauseBefore), simtest.InBubble(t), sim.Do(besideNoise(prepare, new(atomic.Int64))))
+			runner.Run(busyScenario(fault.PauseBefore), simtest.InBubble(t), sim.Do(besideNoise(prepare, new(atomic.Int64))))
 		})
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"driftlock/internal/testkit/webtest"
-	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/run/runner"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
@@ -54,7 +54,7 @@ func lostUpdatePage(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h, err := world.Run(sc)
+	h, err := runner.Run(sc)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"driftlock/sim/internal/run/runner"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
@@ -14,7 +15,7 @@ import (
 // render returns the page of a scenario, and the chart in it.
 func render(t *testing.T, sc scenario.Scenario, opts ...world.Option) (text string, c chart) {
 	t.Helper()
-	h, err := world.Run(sc, opts...)
+	h, err := runner.Run(sc, opts...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/sim/internal/run/runner"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
@@ -16,7 +17,7 @@ func TestLateWriteIsDrawnWithItsLateness(t *testing.T) {
 	for _, rivalWorks := range []time.Duration{time.Millisecond, 5 * time.Second} {
 		sc := scenario.Plain(2, 1)
 		sc.Until, sc.Clients[1].Start = clock.Duration(time.Minute), clock.Duration(9*time.Second)
-		h, err := world.Run(sc, world.Do(func(p *world.Process) {
+		h, err := runner.Run(sc, world.Do(func(p *world.Process) {
 			p.Resource("data").Read(p.Context())
 			p.Sleep(map[string]time.Duration{"c1": 10 * time.Second, "c2": rivalWorks}[p.Client()])
 			p.Resource("data").Write(p.Context())

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/run/runner"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
@@ -22,7 +22,7 @@ func write(t *testing.T, w io.Writer, name string, o Options, change func(*scena
 	if change != nil {
 		change(&sc)
 	}
-	h, err := world.Run(sc)
+	h, err := runner.Run(sc)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package world
+package coroutine
 
 import (
 	"context"
@@ -6,28 +6,29 @@ import (
 
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/world"
 
 	"github.com/jonboulle/clockwork"
 )
 
-// A coroutineClock is the clock of a client's code. Code can't wait for it on a channel.
-type coroutineClock struct{ c *coroutineClient }
+// A processClock is the clock of a client's code. Code can't wait for it on a channel.
+type processClock struct{ c *client }
 
-// Clock implements Driver.
-func (d *coroutines) Clock(p *Process) Clock { return coroutineClock{d.client(p.client)} }
+// Clock implements world.Driver.
+func (d *driver) Clock(p *world.Process) world.Clock { return processClock{d.clientOf(p)} }
 
-// World implements worldPart.
-func (k coroutineClock) World() *World { return k.c.d.w }
+// World tells package world in which run a lock is.
+func (k processClock) World() *world.World { return k.c.d.w }
 
 // Now reads the clock, and notes that in the history.
-func (k coroutineClock) Now() time.Time {
+func (k processClock) Now() time.Time {
 	k.noteRead()
 	w := k.World()
 	w.NoteDateRead()
 	return w.ClockTime(k.c.Client, w.Now, k.c.Local())
 }
 
-func (k coroutineClock) noteRead() {
+func (k processClock) noteRead() {
 	c, proc := k.c, int16(-1)
 	if c.d.current != nil {
 		proc = c.d.running("Now", c).process()
@@ -36,31 +37,31 @@ func (k coroutineClock) noteRead() {
 	c.d.w.Note(&history.Event{Kind: history.Read, Client: int16(c.ID), Node: -1, Proc: proc})
 }
 
-func (k coroutineClock) Since(t time.Time) time.Duration { return k.Now().Sub(t) }
-func (k coroutineClock) Until(t time.Time) time.Duration { return t.Sub(k.Now()) }
-func (k coroutineClock) Sleep(d time.Duration)           { k.SleepContext(context.Background(), d) }
+func (k processClock) Since(t time.Time) time.Duration { return k.Now().Sub(t) }
+func (k processClock) Until(t time.Time) time.Duration { return t.Sub(k.Now()) }
+func (k processClock) Sleep(d time.Duration)           { k.SleepContext(context.Background(), d) }
 
-func (coroutineClock) After(time.Duration) <-chan time.Time     { panic(noChannel) }
-func (coroutineClock) NewTimer(time.Duration) clockwork.Timer   { panic(noChannel) }
-func (coroutineClock) NewTicker(time.Duration) clockwork.Ticker { panic(noChannel) }
+func (processClock) After(time.Duration) <-chan time.Time     { panic(noChannel) }
+func (processClock) NewTimer(time.Duration) clockwork.Timer   { panic(noChannel) }
+func (processClock) NewTicker(time.Duration) clockwork.Ticker { panic(noChannel) }
 
 const noChannel = "sim: a process cannot wait on a channel; use clock.Sleep, clock.WithTimeout or AfterFunc"
 
 // SleepContext implements clock.Sleeper.
-func (k coroutineClock) SleepContext(ctx context.Context, d time.Duration) error {
+func (k processClock) SleepContext(ctx context.Context, d time.Duration) error {
 	return k.noteSleep(d).wait(ctx, k.World().SleepTakes(d))
 }
 
 // noteSleep notes in the history that the running coroutine sleeps, and returns that coroutine.
-func (k coroutineClock) noteSleep(d time.Duration) *coroutine {
+func (k processClock) noteSleep(d time.Duration) *coroutine {
 	r := k.c.d.running("Sleep", k.c)
 	k.c.d.w.Note(&history.Event{Kind: history.Slept, Client: int16(k.c.ID), Node: -1, Proc: r.process(), Value: int64(d)})
 	return r
 }
 
-// Wait implements Driver.
-func (d *coroutines) Wait(ctx context.Context, p *Process, t time.Duration) error {
-	return d.running("Wait", d.client(p.client)).wait(ctx, t)
+// Wait implements world.Driver.
+func (d *driver) Wait(ctx context.Context, p *world.Process, t time.Duration) error {
+	return d.running("Wait", d.clientOf(p)).wait(ctx, t)
 }
 
 func (r *coroutine) wait(ctx context.Context, d time.Duration) error {
@@ -73,7 +74,7 @@ func (r *coroutine) waitUntil(ctx context.Context, d time.Duration, due int64) e
 		switch {
 		case r.killed:
 			r.spin()
-			return ErrEnded
+			return world.ErrEnded
 		case ctx.Err() != nil:
 			r.spin()
 			return context.Cause(ctx)
@@ -86,37 +87,37 @@ func (r *coroutine) waitUntil(ctx context.Context, d time.Duration, due int64) e
 
 // A timer is an AfterFunc, or a process that is about to start.
 type timer struct {
-	c     *coroutineClient
-	p     *Process
+	c     *client
+	p     *world.Process
 	f     func()
-	n     int32  // its index in coroutines.timers
+	n     int32  // its index in driver.timers
 	times uint32 // how often it was set
 }
 
-func (d *coroutines) newTimer(c *coroutineClient, p *Process, f func()) *timer {
+func (d *driver) newTimer(c *client, p *world.Process, f func()) *timer {
 	t := &timer{c: c, p: p, f: f, n: int32(len(d.timers))}
 	d.timers = append(d.timers, t)
 	return t
 }
 
-// Start implements Driver.
-func (d *coroutines) Start(p *Process, run func()) {
-	t := d.newTimer(d.client(p.client), p, run)
-	d.w.Push(d.w.Now, starts, p.client.Slot, 0, t.n, 0)
+// Start implements world.Driver.
+func (d *driver) Start(p *world.Process, run func()) {
+	t := d.newTimer(d.clientOf(p), p, run)
+	d.w.Push(d.w.Now, starts, t.c.Slot, 0, t.n, 0)
 }
 
 // Go implements clock.Starter.
-func (k coroutineClock) Go(f func()) { k.AfterFunc(0, f) }
+func (k processClock) Go(f func()) { k.AfterFunc(0, f) }
 
 // AfterFunc implements clockwork.Clock.
-func (k coroutineClock) AfterFunc(d time.Duration, f func()) clockwork.Timer {
+func (k processClock) AfterFunc(d time.Duration, f func()) clockwork.Timer {
 	t := k.unsetTimer(f)
 	t.Reset(d)
 	return t
 }
 
 // unsetTimer returns a timer for AfterFunc that does not run yet.
-func (k coroutineClock) unsetTimer(f func()) *timer {
+func (k processClock) unsetTimer(f func()) *timer {
 	if k.c.d.current != nil {
 		k.c.d.running("AfterFunc", k.c)
 	}
@@ -146,9 +147,9 @@ func (t *timer) fireAt(due int64) bool {
 	return was
 }
 
-// A coroutineClient is a client with its connections to the servers.
-type coroutineClient struct {
+// A client is a client with its connections to the servers.
+type client struct {
 	*cluster.Client
-	d     *coroutines
+	d     *driver
 	lanes []lane
 }

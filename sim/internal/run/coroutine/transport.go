@@ -1,4 +1,4 @@
-package world
+package coroutine
 
 import (
 	"context"
@@ -12,26 +12,27 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/world"
 )
 
 // A lane is the client's connection to one server, and the requests that wait for it.
 type lane struct {
 	transport.Lane
-	client     *coroutineClient
+	client     *client
 	connection *cluster.Connection
 	sent       time.Duration // when the last batch left
 	dirty      bool          // it has new requests
 	retrying   bool          // it will send releases again
 }
 
-func (c *coroutineClient) reset(client *cluster.Client) {
-	c.Client = client
+func (c *client) reset(of *cluster.Client) {
+	c.Client = of
 	if n := len(c.d.w.Scenario.Nodes); len(c.lanes) != n {
 		c.lanes = make([]lane, n)
 	}
 	for i := range c.lanes {
 		l := &c.lanes[i]
-		*l = lane{Lane: transport.Lane{Node: i}, client: c, connection: client.Connection(i)}
+		*l = lane{Lane: transport.Lane{Node: i}, client: c, connection: of.Connection(i)}
 		l.connection.User = l
 	}
 }
@@ -70,7 +71,7 @@ func (l *lane) pump() {
 // A call is one broadcast: the request, and the replies so far. It is reused when no caller or lane needs
 // its request any more. Allocating one each time shows in "bench sim".
 type call struct {
-	c          *coroutineClient
+	c          *client
 	r          *coroutine
 	ctx        context.Context
 	req        redlock.Request // lanes keep a pointer to it
@@ -110,40 +111,40 @@ func (x *call) free() {
 	}
 }
 
-// Transport implements Driver.
-func (d *coroutines) Transport(p *Process) Transport {
-	c := d.client(p.client)
+// Transport implements world.Driver.
+func (d *driver) Transport(p *world.Process) world.Transport {
+	c := d.clientOf(p)
 	return route{c, c.all(), false}
 }
 
-// World implements worldPart.
-func (c *coroutineClient) World() *World { return c.d.w }
+// World tells package world in which run a lock is.
+func (c *client) World() *world.World { return c.d.w }
 
 // Len returns the number of servers.
-func (c *coroutineClient) Len() int { return len(c.lanes) }
+func (c *client) Len() int { return len(c.lanes) }
 
 // NodeName returns the name of a server for errors.
-func (c *coroutineClient) NodeName(i int) string { return c.d.w.Scenario.Nodes[i].Name }
+func (c *client) NodeName(i int) string { return c.d.w.Scenario.Nodes[i].Name }
 
 // Date implements broadcast.Dater.
-func (c *coroutineClient) Date() time.Time { return c.d.w.DateOf(c.Client) }
+func (c *client) Date() time.Time { return c.d.w.DateOf(c.Client) }
 
 // Close does nothing: connections end with the run.
-func (c *coroutineClient) Close() error { return nil }
+func (c *client) Close() error { return nil }
 
 // all returns the bits of all servers.
-func (c *coroutineClient) all() uint64 { return 1<<len(c.lanes) - 1 }
+func (c *client) all() uint64 { return 1<<len(c.lanes) - 1 }
 
 // To returns a transport to the servers whose bits in which are set. If separate is true, each
 // request has a connection of its own, as with a client library that keeps a pool of them. Then
 // one request may overtake another.
-func (c *coroutineClient) To(which uint64, separate bool) redlock.Transport {
+func (c *client) To(which uint64, separate bool) redlock.Transport {
 	return route{c, which & c.all(), separate}
 }
 
 // A route is a transport to some of the servers.
 type route struct {
-	*coroutineClient
+	*client
 	which    uint64
 	separate bool
 }
@@ -164,7 +165,7 @@ func (y route) BroadcastWith(
 		x = &call{}
 		x.iterator = x.replies
 	}
-	x.c, x.ctx, x.req, x.wait, x.which, x.separate, x.got, x.callerLeft = y.coroutineClient, ctx, req, timeout, y.which, y.separate, x.got[:0], false
+	x.c, x.ctx, x.req, x.wait, x.which, x.separate, x.got, x.callerLeft = y.client, ctx, req, timeout, y.which, y.separate, x.got[:0], false
 	x.options = options
 	return x.iterator
 }
@@ -175,7 +176,7 @@ func (x *call) replies(yield func(redlock.Reply) bool) {
 	heard, answered := x.c.all()&^x.which, 0
 	if r.killed {
 		r.spin()
-		redlock.Silence(n, heard, ErrEnded, yield)
+		redlock.Silence(n, heard, world.ErrEnded, yield)
 		return
 	}
 	x.r, x.missing = r, bits.OnesCount64(x.which)
@@ -279,7 +280,7 @@ func (x *call) ended(over bool) error {
 		return redlock.ErrNoAnswer
 	case x.r.killed:
 		x.r.spin()
-		return ErrEnded
+		return world.ErrEnded
 	}
 	return nil
 }

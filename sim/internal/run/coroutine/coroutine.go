@@ -1,4 +1,6 @@
-package world
+// Package coroutine is the [world.Driver] that runs each process as a coroutine. It is the fastest driver, but the code may
+// wait only for the clock and the transport that it is given.
+package coroutine
 
 import (
 	"context"
@@ -9,6 +11,7 @@ import (
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/queue"
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/scenario"
 )
 
@@ -19,11 +22,11 @@ const (
 	wakes                                        // a coroutine has waited long enough; A: its number
 )
 
-// coroutines is a Driver that runs one process at a time. A process gives way only in
+// A driver runs one process at a time. A process gives way only in
 // park: when it sleeps, asks the servers or waits for an answer.
-type coroutines struct {
-	w       *World
-	clients []*coroutineClient
+type driver struct {
+	w       *world.World
+	clients []*client
 
 	all     []*coroutine // by number
 	busy    []*coroutine // with a job, in the order in which they began it
@@ -37,14 +40,14 @@ type coroutines struct {
 
 // A coroutine runs one job after another. A job is a process or the function of a timer.
 type coroutine struct {
-	d      *coroutines
+	d      *driver
 	number int32
 	next   func() (struct{}, bool)
 	stop   func()
 	yield  func(struct{}) bool
 	job    func()
-	client *coroutineClient
-	p      *Process // nil: a timer's
+	client *client
+	p      *world.Process // nil: a timer's
 
 	// While it waits.
 	parked  bool
@@ -59,16 +62,17 @@ type coroutine struct {
 	spins  int  // waits in a row that took no time
 }
 
-func newCoroutines(w *World) Driver {
-	d := &coroutines{w: w}
+// NewDriver returns a driver for a world.
+func NewDriver(w *world.World) world.Driver {
+	d := &driver{w: w}
 	w.Code = d.fire
 	return d
 }
 
-// Run implements Driver.
+// Run implements world.Driver.
 //
 // Not simulated: it begins before the run, and ends after it.
-func (d *coroutines) Run(loop, cleanUp func()) error {
+func (d *driver) Run(loop, cleanUp func()) error {
 	clear(d.timers)
 	d.ready, d.dirty, d.timers, d.current = d.ready[:0], d.dirty[:0], d.timers[:0], nil
 	d.all = append(d.all[:0], d.idle...)
@@ -87,10 +91,11 @@ func (d *coroutines) Run(loop, cleanUp func()) error {
 	return nil
 }
 
-// client returns the driver's side of a client, which it makes when it first meets the client.
-func (d *coroutines) client(c *cluster.Client) *coroutineClient {
+// clientOf returns the driver's side of a process's client, which it makes when it first meets the client.
+func (d *driver) clientOf(p *world.Process) *client {
+	c, _ := d.w.Of(p)
 	for len(d.clients) <= c.Slot {
-		d.clients = append(d.clients, &coroutineClient{d: d})
+		d.clients = append(d.clients, &client{d: d})
 		d.clients[len(d.clients)-1].reset(d.w.Clients[len(d.clients)-1])
 	}
 	return d.clients[c.Slot]
@@ -100,7 +105,7 @@ func (d *coroutines) client(c *cluster.Client) *coroutineClient {
 // they wait for fails at once. Each needs a goroutine, because runtime.Goexit ends that too.
 //
 // Not simulated: the run is over.
-func (d *coroutines) unwind() {
+func (d *driver) unwind() {
 	for len(d.busy) > 0 {
 		r := d.busy[len(d.busy)-1]
 		r.killed = true
@@ -114,17 +119,17 @@ func (d *coroutines) unwind() {
 	}
 }
 
-// Close implements Driver.
-func (d *coroutines) Close() {
+// Close implements world.Driver.
+func (d *driver) Close() {
 	for _, r := range d.idle {
 		r.stop()
 	}
 	d.idle = nil
 }
 
-// Until implements Driver. It resumes the coroutines that have something to do, and returns true if there
+// Until implements world.Driver. It resumes the coroutines that have something to do, and returns true if there
 // were none.
-func (d *coroutines) Until(queue.Event) bool {
+func (d *driver) Until(queue.Event) bool {
 	if !d.collectReady() {
 		return true
 	}
@@ -133,7 +138,7 @@ func (d *coroutines) Until(queue.Event) bool {
 }
 
 // fire handles an event of the coroutines.
-func (d *coroutines) fire(e queue.Event) {
+func (d *driver) fire(e queue.Event) {
 	c := d.clients[e.Client()]
 	switch e.Kind() {
 	case starts:
@@ -152,14 +157,14 @@ func (d *coroutines) fire(e queue.Event) {
 
 // collectReady adds the coroutines whose contexts have ended to those that are ready. It reports whether
 // there is anything to resume or to send.
-func (d *coroutines) collectReady() bool {
+func (d *driver) collectReady() bool {
 	d.checkContexts()
 	return len(d.ready)+len(d.dirty) > 0
 }
 
 // checkContexts marks the coroutines whose contexts have ended as ready. If a machine is paused, it sets
 // an alarm for the end of the pause. (context.AfterFunc would use another goroutine.)
-func (d *coroutines) checkContexts() {
+func (d *driver) checkContexts() {
 	for _, r := range d.busy {
 		if r.ctx == nil || r.ctx.Err() == nil {
 			continue
@@ -176,7 +181,7 @@ func (d *coroutines) checkContexts() {
 
 // resumeReady resumes the coroutines that are ready. They may end contexts for which others wait, so it
 // repeats this until none is ready. Then it sends all new requests of this instant together.
-func (d *coroutines) resumeReady() {
+func (d *driver) resumeReady() {
 	for len(d.ready) > 0 {
 		for i := 0; i < len(d.ready); i++ {
 			if r := d.ready[i]; !r.client.Dead { // another may have ended its program just now
@@ -196,7 +201,7 @@ func (d *coroutines) resumeReady() {
 }
 
 // spawn runs a job now, for a process or a timer of a client.
-func (d *coroutines) spawn(c *coroutineClient, p *Process, job func()) {
+func (d *driver) spawn(c *client, p *world.Process, job func()) {
 	var r *coroutine
 	if k := len(d.idle); k > 0 {
 		r, d.idle = d.idle[k-1], d.idle[:k-1]
@@ -211,7 +216,7 @@ func (d *coroutines) spawn(c *coroutineClient, p *Process, job func()) {
 }
 
 // resume lets a coroutine run until it waits or its job is done.
-func (d *coroutines) resume(r *coroutine) {
+func (d *driver) resume(r *coroutine) {
 	r.parked, r.isReady, r.ctx = false, false, nil
 	was := d.current
 	d.current = r
@@ -225,13 +230,13 @@ func (d *coroutines) resume(r *coroutine) {
 
 // work is the body of the coroutine.
 func (r *coroutine) work(yield func(struct{}) bool) {
-	r.d.w.watchdog.enlist()
-	for r.yield = yield; ; {
+	r.yield = yield
+	r.d.w.Watched(func() {
 		r.do()
-		if !yield(struct{}{}) {
-			return
+		for yield(struct{}{}) {
+			r.do()
 		}
-	}
+	})
 }
 
 // do runs the job. If that calls runtime.Goexit, as t.FailNow does, the coroutine ends, and so
@@ -247,7 +252,7 @@ func (r *coroutine) do() {
 
 // running returns the coroutine that runs now. It panics if there is none, or if it belongs to
 // another client than c.
-func (d *coroutines) running(op string, c *coroutineClient) *coroutine {
+func (d *driver) running(op string, c *client) *coroutine {
 	switch r := d.current; {
 	case r == nil:
 		panic("sim: " + op + " outside of a process; did one start a goroutine?")
@@ -262,37 +267,39 @@ func (r *coroutine) process() int16 {
 	if r.p == nil {
 		return -1
 	}
-	return int16(r.p.n)
+	_, n := r.d.w.Of(r.p)
+	return int16(n)
 }
 
-// Enter implements Driver. Only one coroutine runs at a time, so Enter returns at once. When the run has
+// Enter implements world.Driver. Only one coroutine runs at a time, so Enter returns at once. When the run has
 // reached a limit, the code may go on to its next wait, because it may hold a mutex now. If it does not get
 // there, it is in an endless loop, and Enter ends it.
-func (d *coroutines) Enter(*Process, history.EventKind, string) {
+func (d *driver) Enter(*world.Process, history.EventKind, string) {
 	r := d.current
-	if r == nil || !d.w.overLimit() {
+	if r == nil || !d.w.OverLimit() {
 		return
 	}
-	if r.spins++; r.spins > maxSpins {
+	r.spins++
+	if r.spins > maxSpins {
 		r.killed, r.spins = true, 0
 		runtime.Goexit()
 	}
 }
 
-// Later implements Driver.
-func (d *coroutines) Later(p *Process, f func()) {
+// Later implements world.Driver.
+func (d *driver) Later(p *world.Process, f func()) {
 	d.Enter(p, 0, "")
 	f()
 }
 
-// AtRest implements Driver. Only one coroutine runs at a time, so the caller has exclusive access.
-func (*coroutines) AtRest(f func()) { f() }
+// AtRest implements world.Driver. Only one coroutine runs at a time, so the caller has exclusive access.
+func (*driver) AtRest(f func()) { f() }
 
-// Now implements Driver.
-func (d *coroutines) Now() int64 { return d.w.Now }
+// Now implements world.Driver.
+func (d *driver) Now() int64 { return d.w.Now }
 
-// Fail implements Driver.
-func (d *coroutines) Fail(_ *Process, why string) { panic(why) }
+// Fail implements world.Driver.
+func (d *driver) Fail(_ *world.Process, why string) { panic(why) }
 
 // park suspends the coroutine until there may be something for it: a reply to its call, the end
 // of its context, or the time due.
@@ -350,13 +357,15 @@ const maxSpins = 10_000
 // ended would stop true time. So spin suspends it for good after maxSpins such waits. If the run
 // is over, it ends the code.
 func (r *coroutine) spin() {
-	if r.spins++; r.spins <= maxSpins {
+	r.spins++
+	if r.spins <= maxSpins {
 		return
 	}
 	if r.killed {
 		runtime.Goexit()
 	}
-	r.d.w.Note(&history.Event{Kind: history.Noted, Client: int16(r.client.ID), Node: -1, Proc: r.process(), Note: r.d.w.History.Number(spinning)})
+	note := r.d.w.History.Number(spinning)
+	r.d.w.Note(&history.Event{Kind: history.Noted, Client: int16(r.client.ID), Node: -1, Proc: r.process(), Note: note})
 	r.park(context.Background(), scenario.Never, nil)
 }
 
