@@ -2,6 +2,8 @@
 //
 //	world      the event loop, and the processes of the clients; start here
 //	coroutine  the default driver, which runs the code of those processes
+//	strike     injects the aimed faults
+//	calllog    the stacks and lines of calls and strikes
 //	runner     puts a world together, and starts its runs
 //	cluster    the servers, the messages and the faults
 //	machine    what a machine's clocks show, and when it runs

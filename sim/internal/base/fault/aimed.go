@@ -6,7 +6,7 @@ import (
 )
 
 // This file has the table of the faults that wait for a call. A new kind needs a row. What it does belongs in
-// sim/internal/run/world/aimed_faults.go or points.go, unless its traits already say that.
+// package strike, unless its traits already say that.
 
 // The kinds of scenario.Aimed, as scenario files spell them.
 const (

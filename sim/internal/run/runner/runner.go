@@ -4,13 +4,16 @@ package runner
 import (
 	"driftlock/sim/internal/run/coroutine"
 	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/strike"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/scenario"
 )
 
 // New returns a Runner whose code runs on coroutines, unless an option names another driver. Close it when you don't need
 // it any more.
-func New(opts ...world.Option) *world.Runner { return world.NewRunner(coroutine.NewDriver, opts...) }
+func New(opts ...world.Option) *world.Runner {
+	return world.NewRunner(coroutine.NewDriver, strike.New, opts...)
+}
 
 // Run runs one scenario. See [world.Runner.Run].
 func Run(sc scenario.Scenario, opts ...world.Option) (*history.History, error) {

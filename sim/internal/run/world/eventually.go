@@ -13,7 +13,7 @@ type expectation struct {
 	by    *Process
 	what  string
 	check func() error
-	stack int // see callLog
+	stack int // see package calllog
 }
 
 // Eventually is documented in package sim.
@@ -24,8 +24,8 @@ func (p *Process) Eventually(what string, check func() error) {
 	case rules.IsService(&p.w.Scenario):
 		p.w.driver.Enter(p, history.Unmet, what)
 		p.w.History.Expectations++
-		p.w.expected = append(p.w.expected, expectation{p, what, check, p.w.calls.noteStack()})
-		p.w.endTurn()
+		p.w.expected = append(p.w.expected, expectation{p, what, check, p.w.CallLog.NoteStack()})
+		p.w.EndTurn()
 	case !rules.IsSweep(&p.w.Scenario): // a sweep checks only the lock, and ignores p.Eventually
 		p.misused(fmt.Sprintf("p.Eventually(%q) needs faults that end: use the space sim.Service()", what))
 	}
@@ -45,7 +45,7 @@ func (w *World) planRecovery() {
 	}
 	w.Await(int64(w.Scenario.Until), func() {
 		w.inspect(w.Clients...)
-		if w.mode().Inspect {
+		if w.Mode().Inspect {
 			w.noteWaiting()
 		}
 		w.rules.Notes.EndTimers()

@@ -38,7 +38,7 @@ func (w *World) actionOfCaller() *inputs.Step {
 	if w.onMachines() {
 		return w.driver.Action()
 	}
-	if !w.mode().Survey { // it would take a stack for each call
+	if !w.Mode().Survey { // it would take a stack for each call
 		return nil
 	}
 	w.mu.Lock()

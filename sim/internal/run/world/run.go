@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"driftlock/redlock"
+	"driftlock/sim/internal/run/calllog"
 	"driftlock/sim/internal/run/callsite"
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/config"
@@ -28,6 +29,7 @@ type options struct {
 	locker   func(p *Process) redlock.Locker
 	panics   []func(Panic)
 	driver   func(w *World) Driver
+	striker  func(w *World) Striker
 	rules    config.Config
 	most     int           // events
 	patience time.Duration // stuckAfter, except in tests
@@ -111,9 +113,9 @@ type Runner struct {
 	last *history.History
 }
 
-// NewRunner returns a Runner with a default driver, which [DrivenBy] replaces. Package runner calls it.
-func NewRunner(driver func(*World) Driver, opts ...Option) *Runner {
-	r := &Runner{opts: options{driver: driver, most: MaxEvents, patience: stuckAfter}}
+// NewRunner returns a Runner whose worlds get these parts. [DrivenBy] replaces the driver. Package runner calls it.
+func NewRunner(driver func(*World) Driver, striker func(*World) Striker, opts ...Option) *Runner {
+	r := &Runner{opts: options{driver: driver, striker: striker, most: MaxEvents, patience: stuckAfter}}
 	for _, f := range opts {
 		f(&r.opts)
 	}
@@ -197,7 +199,7 @@ func (r *Runner) newWorld() *World {
 	w := &World{Cluster: new(cluster.Cluster), locker: r.opts.locker, rules: r.opts.rules, runsSteps: r.Steps()}
 	w.tokens, w.databases, w.rules.RedlockOwners = map[string]uint64{}, map[string]int{}, new(sync.Map)
 	w.driver = withDefaults(r.opts.driver(w))
-	w.calls = callLog{recorded: !r.Steps(), numbers: map[callsite.Stack]int{}, byPath: map[callsite.Path]int{}}
+	w.CallLog, w.striker = calllog.New(), r.opts.striker(w)
 	w.watchdog.patience, w.watchdog.interrupt = r.opts.patience, w.interruptIfAsked
 	w.watchdog.advice = w.ifClockBlocks
 	w.watchdog.sleepIsReal = w.onCoroutines() && !r.Steps()
@@ -237,7 +239,7 @@ func (r *Runner) drive(w *World) (failure error) {
 	if r.opts.reachedMost != nil && w.History.Len() == r.opts.most {
 		r.opts.reachedMost(w.History.Expected())
 	}
-	w.calls.locate(&w.History, w.rules.Notes)
+	w.CallLog.Locate(&w.History, w.rules.Notes)
 	if aborted := w.aborted.Load(); aborted != nil {
 		w.driver.Close()
 		r.last = &w.History

@@ -43,9 +43,9 @@ func (w *World) planPrograms(workload func(*scenario.Client) Workload) {
 		case f.Kind == fault.Shutdown:
 			w.Await(int64(f.At), func() { w.shutDown(w.Current(id), f.For) })
 		case f.Kind == fault.Crash && f.For > 0:
-			w.Await(int64(f.At), func() { w.noteEnd(id, f.For) })
+			w.Await(int64(f.At), func() { w.NoteEnd(id, f.For) })
 		case f.Kind == fault.Crash && rules.IsService(&w.Scenario): // it cancels a start that is still to come
-			w.Schedule(int64(f.At), func() { w.noteEnd(id, 0) })
+			w.Schedule(int64(f.At), func() { w.NoteEnd(id, 0) })
 		}
 	}
 }
@@ -91,8 +91,8 @@ func hosted(program Workload) Workload {
 	}
 }
 
-// noteEnd notes that the program of a client has ended. It starts again after some time, unless that is 0.
-func (w *World) noteEnd(id int, restart clock.Duration) {
+// NoteEnd notes that the program of a client has ended. It starts again after some time, unless that is 0.
+func (w *World) NoteEnd(id int, restart clock.Duration) {
 	w.downs[id]++
 	if downs := w.downs[id]; restart > 0 {
 		w.Await(w.Now+int64(restart), func() {
@@ -136,5 +136,5 @@ func (w *World) exit(c *cluster.Client, e history.Event) {
 	w.Note(&e)
 	c.Stop()
 	c.CloseStreams()
-	w.noteEnd(c.ID, w.programs[c.Slot].restart)
+	w.NoteEnd(c.ID, w.programs[c.Slot].restart)
 }

@@ -3,15 +3,23 @@ package world
 import (
 	"time"
 
+	"driftlock/sim/internal/run/cluster"
+
 	"github.com/jonboulle/clockwork"
 )
 
 // WallClock is documented in package sim.
 func (p *Process) WallClock() clockwork.Clock {
-	if !p.hasCalledWallClock() { // to the race detector, each write would order the callers, and hide their own races
-		p.w.wallReaders.Or(1 << p.client.ID)
-	}
+	p.w.NoteWallRead(p.client)
 	return p.w.driver.WallClock(p)
+}
+
+// NoteWallRead notes that the code of a client uses its wall clock. Any goroutine may call it.
+func (w *World) NoteWallRead(c *cluster.Client) {
+	// To the race detector, each write would order the callers, and hide their own races.
+	if bit := uint64(1) << c.ID; w.wallReaders.Load()&bit == 0 {
+		w.wallReaders.Or(bit)
+	}
 }
 
 func (p *Process) hasCalledWallClock() bool { return p.w.wallReaders.Load()&(1<<p.client.ID) != 0 }

@@ -1,4 +1,4 @@
-package world
+package strike
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 	"driftlock/clock"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/world"
 )
 
 // This file finds the aimed faults that a call may trigger, without visiting the others. A scenario with 10,000 faults
@@ -87,7 +88,7 @@ func (x *aimIndex) active(pattern callPattern, now int64) []*aimGroup {
 // countCalls counts the calls that a process sends together, once for each group that waits for one of them. It skips
 // the groups in counted, and adds the others to it. It returns the faults whose turn has come, in order, but only those
 // after some position.
-func (w *World) countCalls(p *Process, server int, calls []history.Call, counted *[]*aimGroup, after int) (due []int) {
+func (s *Striker) countCalls(p *world.Process, server int, calls []history.Call, counted *[]*aimGroup, after int) (due []int) {
 	client := p.Client()
 	for i := range calls {
 		c := &calls[i]
@@ -96,7 +97,7 @@ func (w *World) countCalls(p *Process, server int, calls []history.Call, counted
 			patterns = patterns[:2]
 		}
 		for _, pattern := range patterns {
-			for _, g := range w.calls.active(pattern, w.Now) {
+			for _, g := range s.active(pattern, s.w.Now) {
 				if g.last <= after || !hasVictim(c, g.victim) || slices.Contains(*counted, g) {
 					continue
 				}
