@@ -4,6 +4,7 @@
 //	coroutine  the default driver, which runs the code of those processes
 //	strike     injects the aimed faults
 //	calllog    the stacks and lines of calls and strikes
+//	belief     which locks the processes believe that they hold
 //	runner     puts a world together, and starts its runs
 //	cluster    the servers, the messages and the faults
 //	machine    what a machine's clocks show, and when it runs

@@ -28,7 +28,7 @@ func (b LockBuilder) DefaultClock() clockwork.Clock {
 // Witness implements simhook.Process. It returns nil if the lock cannot be judged, or if a witness of the test's own may
 // wrap this very lock. A history knows keys by their names, so of those with one name it follows the first database.
 func (b LockBuilder) Witness(lock any, servers, db int, key string) any {
-	if !b.isQuorumJudged(servers) || b.p.hasWitness.Load() || b.p.w.firstDatabase(key, db) != db {
+	if !b.isQuorumJudged(servers) || b.p.hasWitness.Load() || b.p.w.beliefs.FirstDatabase(key, db) != db {
 		return nil
 	}
 	return &witness{inner: lock.(redlock.Locker), p: b.p, isOwn: true, recognised: true}
@@ -55,14 +55,4 @@ func (b LockBuilder) isQuorumJudged(servers int) bool { return servers == len(b.
 type ownTransport struct {
 	Transport
 	LockBuilder
-}
-
-// firstDatabase returns the database in which a key was first locked, which may be this one.
-func (w *World) firstDatabase(key string, db int) int {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if _, known := w.databases[key]; !known {
-		w.databases[key] = db
-	}
-	return w.databases[key]
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"driftlock/redlock"
+	"driftlock/sim/internal/run/belief"
 	"driftlock/sim/internal/run/calllog"
 	"driftlock/sim/internal/run/callsite"
 	"driftlock/sim/internal/run/cluster"
@@ -197,7 +198,8 @@ func (w *World) adoptsRegistry(err error) bool {
 
 func (r *Runner) newWorld() *World {
 	w := &World{Cluster: new(cluster.Cluster), locker: r.opts.locker, rules: r.opts.rules, runsSteps: r.Steps()}
-	w.tokens, w.databases, w.rules.RedlockOwners = map[string]uint64{}, map[string]int{}, new(sync.Map)
+	w.tokens, w.rules.RedlockOwners = map[string]uint64{}, new(sync.Map)
+	w.beliefs = belief.NewTracker(w.Cluster)
 	w.driver = withDefaults(r.opts.driver(w))
 	w.CallLog, w.striker = calllog.New(), r.opts.striker(w)
 	w.watchdog.patience, w.watchdog.interrupt = r.opts.patience, w.interruptIfAsked

@@ -1,4 +1,4 @@
-package world
+package belief
 
 import (
 	"sync/atomic"
@@ -7,32 +7,32 @@ import (
 	"driftlock/sim/internal/run/racedetector"
 )
 
-// A claim is a lock that a process believes it has.
-type claim struct {
-	key   string
-	owner string
-	until time.Time // zero: until it calls Drops
-	fence uint64
+// A Claim is a lock that a process believes it has.
+type Claim struct {
+	Key   string
+	Owner string
+	Until time.Time // zero: until it calls Drops
+	Fence uint64
 }
 
 // claims has the claims of one process. Its goroutines, such as a holder and its watchdog, also use them without a turn, so
 // each change makes a new list. The race detector sees none of this: it would order those goroutines, and miss their races.
-type claims struct{ list atomic.Pointer[[]claim] }
+type claims struct{ list atomic.Pointer[[]Claim] }
 
-// put adds a claim, in place of any other on its key.
-func (cs *claims) put(c claim) { cs.replace(c.key, c) }
+// Put adds a claim, in place of any other on its key.
+func (h *Holder) Put(c Claim) { h.claims.replace(c.Key, c) }
 
 // replace removes the claim on key, and adds others.
 //
 //go:norace
-func (cs *claims) replace(key string, added ...claim) {
+func (cs *claims) replace(key string, added ...Claim) {
 	racedetector.IgnoreSync()
 	defer racedetector.ResumeSync()
 	for isStored := false; !isStored; {
 		old, list := cs.list.Load(), added
 		if old != nil {
 			for _, c := range *old {
-				if c.key != key {
+				if c.Key != key {
 					list = append(list, c)
 				}
 			}
@@ -41,27 +41,27 @@ func (cs *claims) replace(key string, added ...claim) {
 	}
 }
 
-// claimOn returns a copy of the process's claim about key, or nil.
+// ClaimOn returns a copy of the process's claim about key, or nil.
 //
 //go:norace
-func (p *Process) claimOn(key string) *claim {
+func (h *Holder) ClaimOn(key string) *Claim {
 	racedetector.IgnoreSync()
-	list := p.claims.list.Load()
+	list := h.claims.list.Load()
 	racedetector.ResumeSync()
 	if list == nil {
 		return nil
 	}
 	for _, c := range *list {
-		if c.key == key {
+		if c.Key == key {
 			return new(c)
 		}
 	}
 	return nil
 }
 
-// forget ends the process's claim about key.
-func (p *Process) forget(key string) {
-	if p.claimOn(key) != nil {
-		p.claims.replace(key)
+// Forget ends the process's claim about key.
+func (h *Holder) Forget(key string) {
+	if h.ClaimOn(key) != nil {
+		h.claims.replace(key)
 	}
 }

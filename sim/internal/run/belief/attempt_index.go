@@ -1,4 +1,4 @@
-package world
+package belief
 
 import (
 	"slices"
@@ -42,13 +42,14 @@ func (x *attemptIndex) catchUp(h *history.History) {
 	}
 }
 
-// isNewAttempt reports whether a request is the first of an attempt at a lock that the process has wanted.
-func (w *World) isNewAttempt(p *Process, req *redlock.Request) bool {
-	x, by := &w.attemptIndex, event.Process{Client: int16(p.client.ID), Number: int16(p.n)}
-	x.catchUp(&w.History)
+// IsNewAttempt reports whether a request is the first of an attempt at a lock that the process has wanted.
+// IsRedlock says that package redlock has made its owner value.
+func (h *Holder) IsNewAttempt(req *redlock.Request, isRedlock bool) bool {
+	x, by := &h.tracker.attempts, h.id
+	x.catchUp(&h.tracker.cluster.History)
 	// A redlock makes one attempt with each value, whatever the key's name on a server. With fencing tokens, its first
 	// SET NX is a backfill.
-	if _, isOwner := w.rules.RedlockOwners.Load(req.Owner); isOwner && x.seen[req.Owner] {
+	if isRedlock && x.seen[req.Owner] {
 		return false
 	}
 	for _, key := range slices.Backward(x.wanted[by]) {

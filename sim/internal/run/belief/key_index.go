@@ -1,4 +1,4 @@
-package world
+package belief
 
 import (
 	"iter"
@@ -8,9 +8,9 @@ import (
 	"driftlock/sim/internal/run/history"
 )
 
-// A holdsIndex has what each process has done with each key, as of some event. A long run calls Holds thousands of times,
+// A keyIndex has what each process has done with each key, as of some event. A long run calls Holds thousands of times,
 // so a search of the history for each call would take quadratic time.
-type holdsIndex struct {
+type keyIndex struct {
 	records map[keyOfProcess]*keyRecord
 	events  int
 }
@@ -27,7 +27,7 @@ type keyRecord struct {
 	granted     map[string]bool // the owner values with which it got the lock, and has neither released nor lost it
 }
 
-func (x *holdsIndex) catchUp(h *history.History) {
+func (x *keyIndex) catchUp(h *history.History) {
 	for ; x.events < h.Len(); x.events++ {
 		e := &h.All[x.events]
 		record := func() *keyRecord { return x.record(event.ProcessOf(e), h.Text(e.Key)) }
@@ -49,7 +49,7 @@ func (x *holdsIndex) catchUp(h *history.History) {
 }
 
 // record returns the record of a process and a key, which it adds if there is none.
-func (x *holdsIndex) record(p event.Process, key string) *keyRecord {
+func (x *keyIndex) record(p event.Process, key string) *keyRecord {
 	if x.records == nil {
 		x.records = map[keyOfProcess]*keyRecord{}
 	}
@@ -62,18 +62,21 @@ func (x *holdsIndex) record(p event.Process, key string) *keyRecord {
 }
 
 // recordOf returns what the process has done with a key so far.
-func (p *Process) recordOf(key string) *keyRecord {
-	p.w.mu.Lock() // after the end of a run, processes no longer take turns
-	defer p.w.mu.Unlock()
-	p.w.holdsIndex.catchUp(&p.w.History)
-	return p.w.holdsIndex.record(event.Process{Client: int16(p.client.ID), Number: int16(p.n)}, key)
+func (h *Holder) recordOf(key string) *keyRecord {
+	h.tracker.mu.Lock() // after the end of a run, processes no longer take turns
+	defer h.tracker.mu.Unlock()
+	h.tracker.keys.catchUp(&h.tracker.cluster.History)
+	return h.tracker.keys.record(h.id, key)
 }
 
+// HasGrant reports whether the process has got a lock with an owner value, and has neither released nor lost it.
+func (h *Holder) HasGrant(key, owner string) bool { return h.recordOf(key).granted[owner] }
+
 // eventsOn yields the events of the process's record of a key, the newest first.
-func (p *Process) eventsOn(key string) iter.Seq[*history.Event] {
+func (h *Holder) eventsOn(key string) iter.Seq[*history.Event] {
 	return func(yield func(*history.Event) bool) {
-		for _, i := range slices.Backward(p.recordOf(key).events) {
-			if !yield(&p.w.History.All[i]) {
+		for _, i := range slices.Backward(h.recordOf(key).events) {
+			if !yield(&h.tracker.cluster.History.All[i]) {
 				return
 			}
 		}
