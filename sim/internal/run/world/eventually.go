@@ -72,7 +72,7 @@ func (w *World) check(observer *Process, x expectation, judged func()) {
 	if judged(); err == nil {
 		return
 	}
-	if w.over.Load() {
+	if w.ending.over.Load() {
 		err = fmt.Errorf("%w (the check has waited for %v, and the run has ended meanwhile: a check cannot call a client or a host, "+
 			"so call it in the workload and keep the result in p.Shared)", err, time.Duration(w.Now-began))
 	}

@@ -50,7 +50,7 @@ func (w *World) actionOfCaller() *inputs.Step {
 // the run, except in a function given to Cleanup.
 func (p *Process) NoteModelUse(use notes.ModelUse) {
 	w := p.w
-	if w.rules.Notes == nil || w.over.Load() && !w.cleaning.Load() {
+	if w.rules.Notes == nil || w.ending.over.Load() && !w.ending.cleaning.Load() {
 		return
 	}
 	w.mu.Lock()

@@ -43,6 +43,8 @@ type limits struct {
 	zeroSleeps   zeroSleeps
 }
 
+func (l *limits) reset() { l.turns, l.zeroSleeps = 0, zeroSleeps{} }
+
 func (l *limits) countTurn(now int64) {
 	if now != l.instant {
 		l.instant, l.turns = now, 0
@@ -63,7 +65,7 @@ func (w *World) OverLimit() bool {
 	if !w.History.Full && len(w.History.Calls) < maxCalls && !w.standsStill() {
 		return false
 	}
-	if w.aborted.Load() == nil {
+	if w.ending.aborted.Load() == nil {
 		w.abort(w.limitError())
 	}
 	w.History.Full, w.History.Closed = true, true
@@ -71,7 +73,7 @@ func (w *World) OverLimit() bool {
 }
 
 // abort makes the run end with an error, unless it has one. Any goroutine may call it.
-func (w *World) abort(err error) { w.aborted.CompareAndSwap(nil, &err) }
+func (w *World) abort(err error) { w.ending.aborted.CompareAndSwap(nil, &err) }
 
 func (w *World) limitError() error {
 	now := clock.Duration(w.Now)

@@ -61,7 +61,7 @@ func (p *Process) clockReading(t time.Time) int64 {
 
 // NoteDateRead notes that code has read the date from a clock of its process. Any goroutine may call it.
 func (w *World) NoteDateRead() {
-	if !w.runsSteps && !w.readsDate.Load() { // to the race detector, each write would order the callers
-		w.readsDate.Store(true)
+	if !w.runsSteps && !w.clockReads.date.Load() { // to the race detector, each write would order the callers
+		w.clockReads.date.Store(true)
 	}
 }

@@ -30,7 +30,7 @@ type lockers struct {
 
 // hasLocked reports whether a client is among them by now.
 func (w *World) hasLocked(client int) bool {
-	l, h := &w.lockers, &w.History
+	l, h := &w.resources.lockers, &w.History
 	for ; l.events < h.Len(); l.events++ {
 		switch e := &h.All[l.events]; {
 		case e.Kind == history.Wanted, e.Kind == history.Granted, e.Kind == history.Entered && !h.Scenario.Clients[e.Client].Host,
@@ -58,10 +58,10 @@ type read struct {
 // noteRead notes the read that is the next event.
 func (r *Resource) noteRead(request *Request) {
 	w, own := r.p.w, reader{r.name, r.p, callsite.Goroutine()}
-	if w.reads == nil {
-		w.reads = map[reader][]*read{}
+	if w.resources.reads == nil {
+		w.resources.reads = map[reader][]*read{}
 	}
-	if earlier := w.reads[own]; len(earlier) > 0 && earlier[len(earlier)-1].request == request {
+	if earlier := w.resources.reads[own]; len(earlier) > 0 && earlier[len(earlier)-1].request == request {
 		earlier[len(earlier)-1].repeated = true
 	}
 	readers := []reader{own, {r.name, r.p, ""}}
@@ -70,13 +70,13 @@ func (r *Resource) noteRead(request *Request) {
 	}
 	latest := &read{step: w.History.Len() + 1, request: request}
 	for _, who := range readers {
-		w.reads[who] = append(w.reads[who], latest)
+		w.resources.reads[who] = append(w.resources.reads[who], latest)
 	}
 }
 
 // takeRead returns the step of the read on which a write of the caller rests, or 0.
 func (r *Resource) takeRead(request *Request) (step uint32) {
-	if len(r.p.w.reads) == 0 {
+	if len(r.p.w.resources.reads) == 0 {
 		return 0
 	}
 	found := r.basis(request)
@@ -89,7 +89,7 @@ func (r *Resource) takeRead(request *Request) (step uint32) {
 
 // basis returns the latest read that a write of the caller can know of, or nil.
 func (r *Resource) basis(request *Request) *read {
-	reads := r.p.w.reads
+	reads := r.p.w.resources.reads
 	var own *read
 	if list := reads[reader{r.name, r.p, callsite.Goroutine()}]; len(list) > 0 {
 		own = list[len(list)-1]
@@ -113,7 +113,7 @@ func (r *Resource) basis(request *Request) *read {
 
 // unused returns the latest read of the process for a request, or for none, on which no write rests yet.
 func (r *Resource) unused(request *Request) *read {
-	reads, all := r.p.w.reads, reader{r.name, r.p, ""}
+	reads, all := r.p.w.resources.reads, reader{r.name, r.p, ""}
 	if list, ok := reads[all]; ok && request == nil {
 		reads[all] = slices.DeleteFunc(list, func(x *read) bool { return x.request == nil && (x.used || x.repeated) })
 	}

@@ -171,18 +171,18 @@ func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
 		return nil, err
 	}
 	r.last = &w.History
-	if !w.stopped {
+	if !w.ending.stopped {
 		r.w = w
 		return r.last, nil
 	}
 	w.driver.Close()
-	if w.failure == nil {
+	if w.ending.failure == nil {
 		runtime.Goexit()
 	}
 	for _, tell := range r.opts.panics {
-		tell(*w.failure)
+		tell(*w.ending.failure)
 	}
-	panic(w.failure.Value)
+	panic(w.ending.failure.Value)
 }
 
 // adoptsRegistry reports whether a run has failed in a shared package, of which programs now have their own variables.
@@ -193,12 +193,12 @@ func (w *World) adoptsRegistry(err error) bool {
 	if limit, ok := errors.AsType[*callsite.StackError](err); ok && errors.Is(err, simerr.ErrLimit) {
 		return w.rules.Variables.Adopt(limit, limit.Traces)
 	}
-	return err == nil && w.failure != nil && w.rules.Variables.Adopt(w.failure.Value, w.failure.Stack)
+	return err == nil && w.ending.failure != nil && w.rules.Variables.Adopt(w.ending.failure.Value, w.ending.failure.Stack)
 }
 
 func (r *Runner) newWorld() *World {
 	w := &World{Cluster: new(cluster.Cluster), locker: r.opts.locker, rules: r.opts.rules, runsSteps: r.Steps()}
-	w.tokens, w.rules.RedlockOwners = map[string]uint64{}, new(sync.Map)
+	w.resources.fences, w.rules.RedlockOwners = map[string]uint64{}, new(sync.Map)
 	w.beliefs = belief.NewTracker(w.Cluster)
 	w.driver = withDefaults(r.opts.driver(w))
 	w.CallLog, w.striker = calllog.New(), r.opts.striker(w)
@@ -236,22 +236,22 @@ func (r *Runner) drive(w *World) (failure error) {
 	}()
 	if stuck := w.watchdog.watch(done); stuck != nil {
 		w.abort(stuck)
-		return *w.aborted.Load()
+		return *w.ending.aborted.Load()
 	}
 	if r.opts.reachedMost != nil && w.History.Len() == r.opts.most {
 		r.opts.reachedMost(w.History.Expected())
 	}
 	w.CallLog.Locate(&w.History, w.rules.Notes)
-	if aborted := w.aborted.Load(); aborted != nil {
+	if aborted := w.ending.aborted.Load(); aborted != nil {
 		w.driver.Close()
 		r.last = &w.History
 		return *aborted
 	}
-	if w.failure != nil {
+	if w.ending.failure != nil {
 		return nil // Run passes the panic on
 	}
 	r.last = &w.History
-	if w.failedNow.Load() && errors.Is(err, simerr.ErrLeft) {
+	if w.ending.failedNow.Load() && errors.Is(err, simerr.ErrLeft) {
 		return nil
 	}
 	return err

@@ -23,12 +23,26 @@ type program struct {
 	began    int64
 }
 
+// programs has the programs of all clients, and what it takes to start them again.
+type programs struct {
+	workload   func(*scenario.Client) Workload
+	bySlot     []program        // by the Slot of their client
+	downs      []int            // how often the program of each client was ended
+	backoffs   []clock.Duration // the last of each client
+	supervised int              // how often the supervisor has started a program again
+}
+
+func (ps *programs) reset(clients int) {
+	ps.bySlot, ps.downs = make([]program, clients), make([]int, clients)
+	ps.backoffs, ps.supervised = append(ps.backoffs[:0], make([]clock.Duration, clients)...), 0
+}
+
 // errShutdown is the cause of the contexts of a client that is shut down.
 var errShutdown = errors.New("sim: the client is being shut down")
 
 // planPrograms starts the clients at their times, and plans what follows from the faults that end them.
 func (w *World) planPrograms(workload func(*scenario.Client) Workload) {
-	w.workload = workload
+	w.programs.workload = workload
 	for _, c := range w.Clients {
 		if c.Conf.Start == 0 {
 			w.start(c)
@@ -52,8 +66,8 @@ func (w *World) planPrograms(workload func(*scenario.Client) Workload) {
 
 func (w *World) start(c *cluster.Client) {
 	if !c.Dead {
-		w.begin(c, c.Conf.Name, w.booted(w.workload(c.Conf)))
-		w.programs[c.Slot].began = w.Now
+		w.begin(c, c.Conf.Name, w.booted(w.programs.workload(c.Conf)))
+		w.programs.bySlot[c.Slot].began = w.Now
 	}
 }
 
@@ -93,10 +107,10 @@ func hosted(program Workload) Workload {
 
 // NoteEnd notes that the program of a client has ended. It starts again after some time, unless that is 0.
 func (w *World) NoteEnd(id int, restart clock.Duration) {
-	w.downs[id]++
-	if downs := w.downs[id]; restart > 0 {
+	w.programs.downs[id]++
+	if downs := w.programs.downs[id]; restart > 0 {
 		w.Await(w.Now+int64(restart), func() {
-			if w.downs[id] == downs && !w.over.Load() {
+			if w.programs.downs[id] == downs && !w.ending.over.Load() {
 				w.start(w.Restart(id))
 			}
 		})
@@ -105,10 +119,10 @@ func (w *World) NoteEnd(id int, restart clock.Duration) {
 
 // shutDown ends the contexts of a program. As in a deployment, it is killed at the end of the grace period.
 func (w *World) shutDown(c *cluster.Client, restart clock.Duration) {
-	if c.Dead || w.programs[c.Slot].stopping || w.over.Load() {
+	if c.Dead || w.programs.bySlot[c.Slot].stopping || w.ending.over.Load() {
 		return
 	}
-	w.programs[c.Slot].stopping, w.programs[c.Slot].restart = true, restart
+	w.programs.bySlot[c.Slot].stopping, w.programs.bySlot[c.Slot].restart = true, restart
 	for _, p := range w.processes[c.ID] {
 		if p.client == c {
 			w.endContext(p, errShutdown)
@@ -116,7 +130,7 @@ func (w *World) shutDown(c *cluster.Client, restart clock.Duration) {
 	}
 	w.exitIfDone(c)
 	w.Schedule(w.Now+int64(w.Scenario.Service.Shutdown), func() {
-		if !c.Dead && !w.over.Load() {
+		if !c.Dead && !w.ending.over.Load() {
 			w.inspect(c)
 			w.noteKilled(c)
 			w.exit(c, history.Event{Kind: history.Killed})
@@ -126,7 +140,7 @@ func (w *World) shutDown(c *cluster.Client, restart clock.Duration) {
 
 // exitIfDone ends a program that is being shut down, if its processes have returned.
 func (w *World) exitIfDone(c *cluster.Client) {
-	if program := w.programs[c.Slot]; program.stopping && program.running == 0 && !c.Dead && !w.History.Closed {
+	if program := w.programs.bySlot[c.Slot]; program.stopping && program.running == 0 && !c.Dead && !w.History.Closed {
 		w.exit(c, history.Event{Kind: history.Ended, Value: 1, Note: w.History.Number("its program has ended")})
 	}
 }
@@ -136,5 +150,5 @@ func (w *World) exit(c *cluster.Client, e history.Event) {
 	w.Note(&e)
 	c.Stop()
 	c.CloseStreams()
-	w.NoteEnd(c.ID, w.programs[c.Slot].restart)
+	w.NoteEnd(c.ID, w.programs.bySlot[c.Slot].restart)
 }

@@ -30,18 +30,18 @@ func (w *World) Quit(c *cluster.Client, exit Exit) {
 		c.Stop()
 		return
 	}
-	program := &w.programs[c.Slot]
-	switch wasAsked := program.stopping || w.over.Load(); {
+	program := &w.programs.bySlot[c.Slot]
+	switch wasAsked := program.stopping || w.ending.over.Load(); {
 	case wasAsked:
 	case exit.Failed && isFaultless(&w.Scenario):
 		w.Failed(c, nil, simerr.Exit(exit.How), exit.Stack)
 		return
-	case w.plannedPrograms()+w.supervised >= maxPrograms:
+	case w.plannedPrograms()+w.programs.supervised >= maxPrograms:
 		w.abort(fmt.Errorf("%w: programs have exited and were started again %d times; give the space a shorter Length",
-			ErrTooLong, w.supervised))
+			ErrTooLong, w.programs.supervised))
 		return
 	default:
-		if w.supervised++; exit.Failed {
+		if w.programs.supervised++; exit.Failed {
 			w.rules.Notes.AddExit(c.ID, exit.How)
 		}
 		program.restart = w.backoff(c.ID, program.began)
@@ -57,11 +57,11 @@ func (w *World) plannedPrograms() int {
 
 // backoff returns after how long a client starts again. No backoff from the time of the faults holds up its recovery.
 func (w *World) backoff(id int, began int64) clock.Duration {
-	calm, next := rules.CalmFrom(&w.Scenario), min(max(2*w.backoffs[id], firstBackoff), longestBackoff)
+	calm, next := rules.CalmFrom(&w.Scenario), min(max(2*w.programs.backoffs[id], firstBackoff), longestBackoff)
 	if w.Now-began >= healthyAfter || began <= calm && calm <= w.Now {
 		next = firstBackoff
 	}
-	if w.backoffs[id] = next; w.Now < calm {
+	if w.programs.backoffs[id] = next; w.Now < calm {
 		return min(next, clock.Duration(calm-w.Now))
 	}
 	return next

@@ -1,12 +1,24 @@
 package world
 
 import (
+	"sync/atomic"
 	"time"
 
 	"driftlock/sim/internal/run/cluster"
 
 	"github.com/jonboulle/clockwork"
 )
+
+// clockReads says whether the code of a run has looked at the date, so that a wrong wall clock could matter to it.
+type clockReads struct {
+	date atomic.Bool   // see World.NoteDateRead
+	wall atomic.Uint64 // a bit for each client; see World.NoteWallRead
+}
+
+func (r *clockReads) reset() {
+	r.date.Store(false)
+	r.wall.Store(0)
+}
 
 // WallClock is documented in package sim.
 func (p *Process) WallClock() clockwork.Clock {
@@ -17,12 +29,12 @@ func (p *Process) WallClock() clockwork.Clock {
 // NoteWallRead notes that the code of a client uses its wall clock. Any goroutine may call it.
 func (w *World) NoteWallRead(c *cluster.Client) {
 	// To the race detector, each write would order the callers, and hide their own races.
-	if bit := uint64(1) << c.ID; w.wallReaders.Load()&bit == 0 {
-		w.wallReaders.Or(bit)
+	if bit := uint64(1) << c.ID; w.clockReads.wall.Load()&bit == 0 {
+		w.clockReads.wall.Or(bit)
 	}
 }
 
-func (p *Process) hasCalledWallClock() bool { return p.w.wallReaders.Load()&(1<<p.client.ID) != 0 }
+func (p *Process) hasCalledWallClock() bool { return p.w.clockReads.wall.Load()&(1<<p.client.ID) != 0 }
 
 // heldReading is reading for Holds, whose caller may have rebuilt a time from a number. Such a time does not show which
 // clock it is from.
