@@ -48,7 +48,8 @@ func (a *Access) Use(key string, writes bool) {
 	if len(set.sorted) > longest {
 		*set = Tables{Everything}
 	}
-	if a.IsKnown = true; set.sorted != Everything {
+	a.IsKnown = true
+	if set.sorted != Everything {
 		*set = set.With(Tables{key})
 	}
 }

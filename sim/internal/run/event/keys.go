@@ -19,7 +19,8 @@ func BeginsOverwrite(h *history.History, step int) bool {
 	e, next := &h.All[step-1], &h.All[step]
 	deletes := IsCommand(e) && lockop.EffectOf(e.Op, true) == lockop.Deletes
 	sets := IsCommand(next) && next.Op == lockop.OpAcquireForever
-	return deletes && sets && next.At == e.At && next.Client == e.Client && next.Node == e.Node && next.Key == e.Key
+	isSameMessage := next.At == e.At && next.Client == e.Client && next.Node == e.Node
+	return deletes && sets && isSameMessage && next.Key == e.Key
 }
 
 // PlaceholderPrefix begins the value that a server stores for a key that is no string, such as a hash.

@@ -32,8 +32,8 @@ func (w *World) Quit(c *cluster.Client, exit Exit) {
 	}
 	program := &w.programs.bySlot[c.Slot]
 	switch wasAsked := program.stopping || w.ending.over.Load(); {
-	case wasAsked:
-	case exit.Failed && isFaultless(&w.Scenario):
+	case wasAsked: // a shutdown has its own plan for the restart, and nothing starts after the end of the run
+	case exit.Failed && isFaultless(&w.Scenario): // no fault can have caused the failure, so it is a bug
 		w.Failed(c, nil, simerr.Exit(exit.How), exit.Stack)
 		return
 	case w.plannedPrograms()+w.programs.supervised >= maxPrograms:
@@ -41,7 +41,8 @@ func (w *World) Quit(c *cluster.Client, exit Exit) {
 			ErrTooLong, w.programs.supervised))
 		return
 	default:
-		if w.programs.supervised++; exit.Failed {
+		w.programs.supervised++
+		if exit.Failed {
 			w.rules.Notes.AddExit(c.ID, exit.How)
 		}
 		program.restart = w.backoff(c.ID, program.began)
@@ -55,14 +56,21 @@ func (w *World) plannedPrograms() int {
 	return len(w.Scenario.Clients) + min(len(w.Scenario.Faults)+len(w.Scenario.Aimed), mostRestarts)
 }
 
-// backoff returns after how long a client starts again. No backoff from the time of the faults holds up its recovery.
+// backoff returns after how long a client starts again, whose last program began at some true time.
 func (w *World) backoff(id int, began int64) clock.Duration {
-	calm, next := rules.CalmFrom(&w.Scenario), min(max(2*w.programs.backoffs[id], firstBackoff), longestBackoff)
-	if w.Now-began >= healthyAfter || began <= calm && calm <= w.Now {
+	next := min(max(2*w.programs.backoffs[id], firstBackoff), longestBackoff)
+
+	// A backoff that has grown during the faults must not hold up the recovery. So it starts afresh when the recovery
+	// period begins, and an earlier one ends there.
+	recovery := rules.CalmFrom(&w.Scenario)
+	ranIntoRecovery := began <= recovery && recovery <= w.Now
+	wasHealthy := w.Now-began >= healthyAfter
+	if wasHealthy || ranIntoRecovery {
 		next = firstBackoff
 	}
-	if w.programs.backoffs[id] = next; w.Now < calm {
-		return min(next, clock.Duration(calm-w.Now))
+	w.programs.backoffs[id] = next
+	if w.Now < recovery {
+		return min(next, clock.Duration(recovery-w.Now))
 	}
 	return next
 }
@@ -70,12 +78,24 @@ func (w *World) backoff(id int, began int64) clock.Duration {
 // isFaultless reports whether a program has no excuse to exit: all machines start together with clocks that agree, and
 // nothing happens to them or to their messages.
 func isFaultless(sc *scenario.Scenario) bool {
-	n, fast := &sc.Network, max(clock.Duration(50*time.Millisecond), sc.Lock.TTL/10_000)
-	isPerfect := func(p network.Path) bool {
-		isBounded := p.Delay.Max > 0 || p.Delay.Law == "" || p.Delay.Law == network.Constant
-		return p.LossPPM+p.SlowPPM == 0 && isBounded && max(p.Delay.Min, p.Delay.Max) <= fast
+	n := &sc.Network
+	if len(sc.Faults)+len(sc.Aimed)+len(n.Cuts)+len(n.Rules)+len(n.Paths) > 0 {
+		return false
 	}
-	return len(sc.Faults)+len(sc.Aimed)+len(n.Cuts)+len(n.Rules)+len(n.Paths) == 0 && isPerfect(n.Request) && isPerfect(n.Reply) &&
-		!slices.ContainsFunc(sc.Clients, func(c scenario.Client) bool { return c.Start > 0 || c.Clock.Offset != 0 }) &&
-		!slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Clock.Offset != 0 })
+	fast := max(clock.Duration(50*time.Millisecond), sc.Lock.TTL/10_000)
+	if !deliversWithin(n.Request, fast) || !deliversWithin(n.Reply, fast) {
+		return false
+	}
+	isLateOrOffset := func(c scenario.Client) bool { return c.Start > 0 || c.Clock.Offset != 0 }
+	isOffset := func(n scenario.Node) bool { return n.Clock.Offset != 0 }
+	return !slices.ContainsFunc(sc.Clients, isLateOrOffset) && !slices.ContainsFunc(sc.Nodes, isOffset)
+}
+
+// deliversWithin reports whether a path delivers every message within some time.
+func deliversWithin(p network.Path, limit clock.Duration) bool {
+	if p.LossPPM+p.SlowPPM != 0 {
+		return false
+	}
+	isBounded := p.Delay.Max > 0 || p.Delay.Law == "" || p.Delay.Law == network.Constant
+	return isBounded && max(p.Delay.Min, p.Delay.Max) <= limit
 }
