@@ -42,7 +42,7 @@ var simulated = []string{
 
 // harmless lists the packages that they may import, besides each other.
 var harmless = strings.Fields(`
-	bytes cmp context encoding/binary encoding/hex encoding/json errors fmt hash/fnv hash/maphash io iter maps math math/big
+	bytes cmp context encoding encoding/binary encoding/hex encoding/json errors fmt hash/fnv hash/maphash io iter maps math math/big
 	math/bits reflect slices sort strconv strings sync sync/atomic time unicode unicode/utf8
 	container/heap container/list crypto/sha256 regexp
 	encoding/json/v2 encoding/json/jsontext github.com/jonboulle/clockwork`)

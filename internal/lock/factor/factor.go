@@ -18,7 +18,7 @@ func PerBillion(f float64) int64 { return int64(math.Ceil(float64(f*billion) - 1
 // refuses, so the scenario refuses that too.
 func Text(f float64) string {
 	if 0 <= f && f < 1 {
-		f = float64(PerBillion(f)) / billion
+		f = float64(PerBillion(f)) / billion // Deterministic: every processor rounds a single division in the same way.
 	}
 	return strconv.FormatFloat(f, 'f', -1, 64)
 }

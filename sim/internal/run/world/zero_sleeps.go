@@ -1,7 +1,7 @@
 package world
 
 import (
-	"runtime/debug"
+	"runtime/debug" // Deterministic: for the stack in an error message.
 	"time"
 )
 
