@@ -11,6 +11,7 @@ import (
 	"log"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -177,21 +178,32 @@ func reserveWords(rt *rapid.T, n int) (skipRest func()) {
 
 // watchDraws shows each draw of a case to see. Rapid hands a drawn value only to the Logf of its test, so a drawWatcher takes
 // the place of that test.
-func watchDraws(t *testing.T, rt *rapid.T, see func(label string, value any)) {
-	w := &drawWatcher{T: t, see: see, output: rt.Output()}
+func watchDraws(t *testing.T, rt *rapid.T, see func(label string, value any)) *drawWatcher {
+	w := &drawWatcher{T: t, rt: rt, see: see, output: rt.Output()}
 	w.raw, w.logsToTest = logField.of(rt).Interface().(*log.Logger), logsField.of(rt).Bool()
 	testField.of(rt).Set(reflect.ValueOf(w))
 	logsField.of(rt).SetBool(true)
 	logField.of(rt).SetZero()
+	return w
 }
 
 // A drawWatcher passes the log of a case on to where it would have gone.
 type drawWatcher struct {
 	*testing.T
+	rt         *rapid.T
 	see        func(label string, value any)
 	output     io.Writer
 	raw        *log.Logger
 	logsToTest bool
+
+	hasMetSyncTest bool // rapid.SyncTest accepts only the real test, so the watcher has ended the call of the property
+}
+
+// stop gives the case its test back.
+func (w *drawWatcher) stop() {
+	testField.of(w.rt).Set(reflect.ValueOf(w.T))
+	logsField.of(w.rt).SetBool(w.logsToTest)
+	logField.of(w.rt).Set(reflect.ValueOf(w.raw))
 }
 
 func (w *drawWatcher) Output() io.Writer { return w.output }
@@ -200,6 +212,10 @@ func (w *drawWatcher) Logf(format string, args ...any) {
 	w.Helper()
 	if format == "[rapid] draw %v: %#v" {
 		w.see(fmt.Sprint(args[0]), args[1])
+	}
+	if strings.HasPrefix(format, "[rapid] SyncTest requires") { // rapid logs this just before it fails the case
+		w.hasMetSyncTest = true
+		panic(callIsOver)
 	}
 	if w.raw != nil {
 		w.raw.Printf(format, args...)

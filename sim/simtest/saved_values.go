@@ -22,7 +22,8 @@ import (
 type drawRecord struct {
 	drawn.Case
 	rt           *rapid.T
-	saved        *drawn.Case // what the draws should be; nil unless the case replays a file
+	saved        *drawn.Case  // what the draws should be; nil unless the case replays a file
+	watcher      *drawWatcher // nil: no further values are recorded
 	isInScenario bool
 }
 
@@ -33,7 +34,7 @@ func (c *ownedCase) recordDraws(rt *rapid.T, saved *drawn.Case) {
 		recordWords(rt)
 	}
 	if !flagOf[bool]("debug") { // rapid then logs the draws inside of generators too, which a replay would miss
-		watchDraws(c.t, rt, c.record.add)
+		c.record.watcher = watchDraws(c.t, rt, c.record.add)
 	}
 }
 
@@ -43,8 +44,10 @@ func (r *drawRecord) add(label string, value any) {
 		return
 	}
 	text := "?"
-	recovered(func() { text = tape.Portable(value, reflect.TypeFor[sim.Scenario](), reflect.TypeFor[sim.Space]()) }) // it calls the value's methods
-	if strings.HasPrefix(label, "#") {                                                                               // rapid numbers the draws without a label
+	recovered(func() { // Portable calls the value's methods
+		text = tape.Portable(value, reflect.TypeFor[sim.Scenario](), reflect.TypeFor[sim.Space]())
+	})
+	if strings.HasPrefix(label, "#") { // rapid numbers the draws without a label
 		label = ""
 	}
 	if text != "?" {
@@ -92,14 +95,19 @@ func (r *drawRecord) requireSavedValues(t *testing.T, file string, isSkipped boo
 	if change := changedDraw(r.saved.Values, r.Values, isSkipped); change != "" {
 		t.Fatal(terminal.Text(fmt.Sprintf("%s no longer replays its failure: %s. So a pass would show no fix.\n"+
 			"To renew the file, delete it, undo your fix, and let the test fail again. "+
-			"If the saved value can no longer occur, just delete the file.", file, change)))
+			"If the saved value can no longer occur, just delete the file.\n"+
+			"If the draw differs in each process, as a temporary path does, remove it from rapid_case.values in the file.", file, change)))
 	}
 }
 
 // changedDraw describes the first saved value that a case has not drawn again, or returns "". The case may have renamed its
 // draws, or added others.
 func changedDraw(saved, now []drawn.Value, mayLackSome bool) string {
-	isSame := func(a, b drawn.Value) bool { return a.Text == b.Text }
+	// A draw that takes the place of another often gets its value. That is a renaming only if the old label is gone.
+	isSame := func(was, is drawn.Value) bool {
+		keepsLabel := func(v drawn.Value) bool { return v.Label == was.Label }
+		return was.Text == is.Text && (keepsLabel(is) || !slices.ContainsFunc(now, keepsLabel))
+	}
 	if slices.EqualFunc(saved, now[:min(len(now), len(saved))], isSame) {
 		return ""
 	}

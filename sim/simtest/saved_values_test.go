@@ -3,6 +3,7 @@ package simtest_test
 import (
 	"os"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -86,6 +87,58 @@ func TestSavedFailureKeepsItsDraws(t *testing.T) {
 	d.shell("WITH='from zero' $TEST -rapid.checks=0", changed, "!passes now", "status 1")
 	d.shell(chosen+"WITH='from zero' $TEST -rapid.checks=0", changed, "!passes now", "status 1")
 	d.shell("WITH='no steps' $TEST -rapid.checks=0", `the draw "action" gave "step" .* doesn't make it now`, "status 1")
+}
+
+// The draws of parcels and of pallets are alike, so each gets the value of the other if they change places.
+func init() {
+	subjects["loads"] = func(t *testing.T) {
+		simtest.Property(t, func(rt *rapid.T) {
+			sc := simtest.Scenarios(sim.Drift(0).TTL(time.Second).Calm()).Draw(rt, "scenario")
+			labels := []string{"parcels", "pallets"}
+			if isOn("swap") {
+				slices.Reverse(labels)
+			}
+			counts := map[string]int{}
+			for _, label := range labels {
+				counts[label] = rapid.IntRange(1, 500).Draw(rt, label)
+			}
+			fits := counts["parcels"] < 137 || isOn("fix")
+			syncTest := func(place string) {
+				if isOn(place) {
+					rapid.SyncTest(rt, func(rt *rapid.T) {
+						if !fits && isOn("own check") {
+							rt.Fatal("too many parcels")
+						}
+					})
+				}
+			}
+			syncTest("before")
+			simtest.Run(t, rt, sc, func(p *sim.Process) {
+				p.Assert("fits", fits || isOn("own check"), "too many parcels")
+			}, simtest.AllowWarnings("no-evidence"))
+			syncTest("after")
+		})
+	}
+}
+
+func TestDrawsThatChangePlacesAreNotRenamed(t *testing.T) {
+	d := quickDesk(t, "loads")
+	d.shell("$TEST; rm -r testdata/rapid", "too many parcels")
+	d.shell("WITH=swap $TEST -rapid.checks=0", `the draw "parcels" gave 137 .* and gives 1 now`, "status 1")
+}
+
+func TestSavedFailureOfPropertyWithSyncTest(t *testing.T) {
+	for _, with := range []string{"before", "after", "after,own check"} {
+		t.Run(with, func(t *testing.T) {
+			const refusal = "!SyncTest requires"
+			d := quickDesk(t, "loads")
+			d.shell("WITH='"+with+"' $TEST; rm -r testdata/rapid", "too many parcels", refusal, "!flaky")
+			d.hasSaved(1)
+			d.shell("WITH='"+with+"' $TEST -rapid.checks=0", "too many parcels", refusal, "status 1")
+			d.shell("WITH='swap,"+with+"' $TEST -rapid.checks=0", "no longer replays its failure", "status 1")
+			d.shell("WITH='fix,"+with+"' $TEST -rapid.checks=0", "passes now", "status 0")
+		})
+	}
 }
 
 func TestOnlyThePropertyThatSavedAFileComparesItsDraws(t *testing.T) {
