@@ -65,9 +65,8 @@ func (w *watch) plan(renewed *error) (renew bool, why error) {
 	now := w.lock.clock.Now()
 	until, end, why := w.deadlines(now)
 	switch {
-	case renewed != nil && !errors.Is(*renewed, ErrNoQuorum) &&
-		(isLoss(*renewed) || errors.Is(*renewed, ErrBadArgument) || errors.Is(*renewed, ErrClosed)):
-		return false, *renewed // no later renewal can succeed
+	case renewed != nil && endsRenewals(*renewed):
+		return false, *renewed
 	case why != nil:
 		return false, why
 	case renewed == nil:
@@ -84,6 +83,14 @@ func (w *watch) plan(renewed *error) (renew bool, why error) {
 	}
 	w.timer.Reset(w.nextTick(end).Sub(now))
 	return renew, nil
+}
+
+// endsRenewals reports whether the result of a renewal shows that no later one can succeed.
+func endsRenewals(err error) bool {
+	if errors.Is(err, ErrNoQuorum) {
+		return false // the servers may come back before the lock expires
+	}
+	return isLoss(err) || errors.Is(err, ErrBadArgument) || errors.Is(err, ErrClosed)
 }
 
 // nextTick returns when the timer must fire if the watch ends at end.

@@ -150,7 +150,8 @@ func (g *Guard) leave(key string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	w := g.inFlight[key]
-	if w.count--; w.count > 0 {
+	w.count--
+	if w.count > 0 {
 		return
 	}
 	delete(g.inFlight, key)

@@ -34,7 +34,8 @@ type Throughput struct {
 func (t *Throughput) Observe(b Batch, full bool) {
 	rate := Rate(b.Requests, b.Took)
 	if !full && (len(t.samples) == 0 || rate <= t.median) {
-		if t.age++; t.age == forgetAfter {
+		t.age++
+		if t.age == forgetAfter {
 			*t = Throughput{}
 		}
 		return

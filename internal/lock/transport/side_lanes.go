@@ -98,11 +98,14 @@ func (g *workerGroup) choose(now time.Duration, req *store.Request, timeout time
 		}
 	}
 	isFree := len(main.lane.batch) == 0
-	if isFree || g.crowd > g.mostForSideLanes() || isSilent || main.lane.hasFailures() || now < g.pausedUntil {
-		return main
+	if isFree || g.crowd > g.mostForSideLanes() {
+		return main // the request need not wait, or batches are faster
+	}
+	if isSilent || main.lane.hasFailures() || now < g.pausedUntil {
+		return main // the server may be down, or accept no more connections
 	}
 	if hasKey, hasOwner := main.lane.has(req); hasKey || hasOwner {
-		return main
+		return main // in a side lane, the request could overtake an earlier one
 	}
 	return g.soonest(now, req, timeout)
 }

@@ -59,7 +59,8 @@ func (r *reserve) tidy() {
 		return
 	}
 	c := r.claims[0]
-	if r.claims = r.claims[1:]; c.over() {
+	r.claims = r.claims[1:]
+	if c.over() {
 		r.renewals -= c.renewals
 	} else {
 		r.claims = append(r.claims, c)

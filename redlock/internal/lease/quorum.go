@@ -112,8 +112,11 @@ func (v *Tally) Decided() bool {
 // the pending answers decide whether only the fencing token was too low, because then the key is free.
 func (v *Tally) acquireDecided() bool {
 	failed, taken := v.Said(Failed), v.Said(Others)+v.Said(WrongType)
+	if v.Won() || v.RulesOut(failed) {
+		return true
+	}
 	cannotWin := v.Answered() && v.RulesOut(v.refused()+failed)
-	return v.Won() || v.RulesOut(failed) || cannotWin && (v.RulesOut(taken+failed) || v.FencingTokenTooLow())
+	return cannotWin && (v.RulesOut(taken+failed) || v.FencingTokenTooLow())
 }
 
 // extendDecided reports whether an extend has won or lost, or the pending answers can bring neither.
