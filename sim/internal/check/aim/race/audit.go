@@ -74,7 +74,8 @@ func (s *Scripter) auditOrder(turn int) []string {
 	names, ranks := slices.Sorted(maps.Keys(s.code.samples)), map[string]int{}
 	readers := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !s.code.readers[name] })
 	for _, name := range names {
-		if ranks[name] = s.below(1000); s.code.readers[name] {
+		ranks[name] = s.below(1000)
+		if s.code.readers[name] {
 			ranks[name] /= readersFavour
 		}
 	}

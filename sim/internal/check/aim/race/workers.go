@@ -19,7 +19,8 @@ func (s *Scripter) offerWorkers(at example, own *step) {
 		}
 		at.worker, at.isLikely = worker, own.after(at.call).overwrites(worker.footprint)
 		s.offer(inside, "", at, own.Name, worker.behaviour)
-		if at.isLikely = at.call.footprint.overwrites(worker.footprint); at.call.footprint.Writes() {
+		at.isLikely = at.call.footprint.overwrites(worker.footprint)
+		if at.call.footprint.Writes() {
 			s.offer(straggle, "", at, own.Name, worker.behaviour)
 		}
 	}
