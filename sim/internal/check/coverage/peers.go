@@ -81,8 +81,15 @@ func partsPeers(sc *scenario.Scenario) bool {
 
 // lacksPartition reports whether the clients grant each other a lease, and no holder was ever cut off from its voters.
 func (c *Coverage) lacksPartition() bool {
-	restsOnPeers := c.CallsPeers && !c.CallsFakes && !c.CallsStore && (c.HasMarks() || c.UsesHolds)
-	return (c.HasVoters || restsOnPeers) && c.KeepsPeersLinked && !c.HasPartedPeers && !c.IsInSuite
+	if !c.KeepsPeersLinked || c.HasPartedPeers || c.IsInSuite {
+		return false
+	}
+	if c.HasVoters {
+		return true
+	}
+	// Clients that do exclusive work and call only each other can have their lease from nowhere else.
+	callsOnlyPeers := c.CallsPeers && !c.CallsFakes && !c.CallsStore
+	return callsOnlyPeers && (c.HasMarks() || c.UsesHolds)
 }
 
 func (c *Coverage) partitionWarnings() (w Warnings) {
