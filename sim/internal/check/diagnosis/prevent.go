@@ -96,7 +96,8 @@ func longerGrace(o *outcome.Outcome, vanishes func(scenario.Scenario) bool) stri
 	}
 	for grace := 2 * o.Scenario.Service.Shutdown; grace <= 16*o.Scenario.Service.Shutdown; grace *= 2 {
 		sc := o.Scenario.Clone()
-		if sc.Service.Shutdown, sc.Until = grace, sc.Until+grace; vanishes(sc) {
+		sc.Service.Shutdown, sc.Until = grace, sc.Until+grace
+		if vanishes(sc) {
 			return fmt.Sprintf("at least ShutdownGrace(%s) on the space, if a shutdown may take that long", prose.Literal(grace))
 		}
 	}
