@@ -67,11 +67,10 @@ func (s *Search) learnDates(o *outcome.Outcome) bool {
 	s.calendar.isKnown = true
 	sc := s.CalmScenario(1, 2)
 	for _, d := range s.appointments(sc, arith.UsualDate) {
-		isNew := !slices.ContainsFunc(s.calendar.due, d.at.Equal)
-		if isNew && (len(s.calendar.due) == mostDates || s.isFixedTTL(sc, d) || !s.recurs(sc, d)) {
-			continue
-		}
-		if isNew {
+		if isNew := !slices.ContainsFunc(s.calendar.due, d.at.Equal); isNew {
+			if len(s.calendar.due) == mostDates || s.isFixedTTL(sc, d) || !s.recurs(sc, d) {
+				continue
+			}
 			s.calendar.due = append(s.calendar.due, d.at)
 		}
 		s.Coverage.NoteDate(d.at, d.line)
