@@ -32,7 +32,8 @@ func (p process) Prints(text string) (taken bool) {
 func (p process) finishLine() {
 	p.d.fleet.Acquire()
 	text := p.program.unfinished
-	if p.program.unfinished = ""; strings.TrimSpace(text) != "" {
+	p.program.unfinished = ""
+	if strings.TrimSpace(text) != "" {
 		p.Logged(text)
 	}
 }

@@ -149,7 +149,8 @@ func (s *socket) RawRead(try func(fd uintptr) bool) error {
 		if err := s.unusable(&s.readDeadline); err != nil {
 			return err
 		}
-		if s.peers.raw = s; try(hooks.RawFD) {
+		s.peers.raw = s
+		if try(hooks.RawFD) {
 			return nil
 		}
 	}
