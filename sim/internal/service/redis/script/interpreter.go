@@ -189,7 +189,8 @@ type budget struct {
 }
 
 func (b *budget) Done() <-chan struct{} {
-	if b.steps++; b.steps <= maxSteps {
+	b.steps++
+	if b.steps <= maxSteps {
 		return nil
 	}
 	done := make(chan struct{})

@@ -73,7 +73,8 @@ func (c *command) call(args []string) history.Call {
 	case c.word(1) == "script":
 		call.Script = script.Hash(args[1])
 	}
-	if shown[0] = call.Name; call.Script != "" {
+	shown[0] = call.Name
+	if call.Script != "" {
 		shown[1] = fmt.Sprintf("<script %.8s>", call.Script)
 	}
 	call.Text = cmp.Or(describe(shown), `""`)

@@ -252,7 +252,8 @@ func inclusiveStart(bound string) string {
 	if !exclusive || !ok {
 		return bound
 	}
-	if id.seq++; id.seq == 0 {
+	id.seq++
+	if id.seq == 0 { // it has wrapped around
 		id.ms++
 	}
 	return id.String()
@@ -264,7 +265,8 @@ func inclusiveEnd(bound string) string {
 	if !exclusive || !ok || id == (streamID{}) {
 		return bound
 	}
-	if id.seq--; id.seq == math.MaxUint64 {
+	id.seq--
+	if id.seq == math.MaxUint64 { // it has wrapped around
 		id.ms--
 	}
 	return id.String()
