@@ -27,11 +27,16 @@ func (sys *system) Polls(inARow int, holdsMutex, readsClock bool) (spins bool) {
 		return false
 	}
 	s.Acquire()
-	isEndless := inARow >= maxPolls || inARow >= maxPolls/knownSooner && s.endless != "" && s.endless == spinningLines()
-	switch {
-	case m.unjudged.Load() && !holdsMutex:
+	isEndless := inARow >= maxPolls
+	if !isEndless && inARow >= maxPolls/knownSooner && s.endless != "" {
+		isEndless = s.endless == spinningLines() // an earlier run has already counted to the limit in that loop
+	}
+	if m.unjudged.Load() && !holdsMutex {
 		runtime.Goexit()
-	case readsClock && (isEndless || s.spins != nil || s.isInKnownSpin()) && (!holdsMutex || !callsite.CalledByDriftlock()):
+	}
+	waitsForClock := readsClock && (isEndless || s.spins != nil || s.isInKnownSpin())
+	switch {
+	case waitsForClock && (!holdsMutex || !callsite.CalledByDriftlock()):
 		s.noteSpin(m, inARow)
 		sys.spin(inARow)
 		return true
