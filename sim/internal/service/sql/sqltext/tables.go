@@ -101,7 +101,9 @@ func (r *Reader) partOf(tokens []token) Part {
 	isOpaque := func(names []string, how Opacity) bool {
 		return slices.ContainsFunc(names, func(name string) bool { return r.opaque[use{name, how}] })
 	}
-	if isOpaque(s.reads, WhenRead) || isOpaque(s.writes, WhenRead) || !s.locksOnly() && isOpaque(s.writes, WhenWritten) {
+	hidesReads := isOpaque(s.reads, WhenRead) || isOpaque(s.writes, WhenRead)
+	hidesWrites := !s.locksOnly() && isOpaque(s.writes, WhenWritten)
+	if hidesReads || hidesWrites {
 		s.part.IsKnown = false
 	}
 	s.part.Reads, s.part.Writes = callinfo.TablesOf(s.reads...), callinfo.TablesOf(s.writes...)
@@ -119,6 +121,7 @@ func (s *scan) word(offset int) string {
 	return ""
 }
 
+// step reads the current token, in the innermost scope.
 func (s *scan) step(in *scope) {
 	t, word := s.tokens[s.at], s.word(0)
 	switch {
@@ -134,10 +137,10 @@ func (s *scan) step(in *scope) {
 		in.next = in.list
 	case !t.isName:
 		in.next = role{}
-	case in.next != role{} && s.precedesTable(word):
+	case in.next != role{} && s.precedesTable(word): // as ONLY does, so the table is still to come
 	case s.word(1) == ".": // a schema, or the table of a column
 		s.at++
-	case s.word(-1) != "." && (in.next == role{} || s.word(-1) == "(" && beginsQuery[word]) && s.keyword(in, word):
+	case s.mayBeKeyword(in, word) && s.keyword(in, word): // which has noted what it means
 	case in.inWith && (s.word(-1) == "with" || s.word(-1) == "recursive" || s.word(-1) == ","):
 		in.defining = t.text
 	case s.word(1) == "(" && !in.next.writes:
@@ -147,6 +150,16 @@ func (s *scan) step(in *scope) {
 		s.table(t.text, in.next)
 		in.next = role{}
 	}
+}
+
+// mayBeKeyword reports whether a word stands where a keyword can. After a dot or in the place of a table, even "offset"
+// is a name.
+func (s *scan) mayBeKeyword(in *scope, word string) bool {
+	if s.word(-1) == "." {
+		return false
+	}
+	beginsSubquery := s.word(-1) == "(" && beginsQuery[word]
+	return in.next == role{} || beginsSubquery
 }
 
 func (s *scan) precedesTable(word string) bool {
@@ -160,7 +173,8 @@ func (s *scan) precedesTable(word string) bool {
 func (s *scan) keyword(in *scope, word string) bool {
 	before, after := s.word(-1), s.word(1)
 	begins := in.verb == "" && (s.at == 0 || before == "(" || before == ")")
-	isComparison := before == "distinct" && (s.word(-2) == "is" || s.word(-2) == "not")
+	isComparison := before == "distinct" && (s.word(-2) == "is" || s.word(-2) == "not") // IS [NOT] DISTINCT FROM
+	followsFor := before == "for" || before == "key" && s.word(-2) == "no"              // FOR UPDATE, or FOR NO KEY UPDATE
 	expect := func(next, list role) { in.next, in.list = next, list }
 	begin := func(next, list role) { in.verb, in.inWith, in.next, in.list = word, false, next, list }
 	switch {
@@ -173,7 +187,7 @@ func (s *scan) keyword(in *scope, word string) bool {
 		begin(role{}, role{})
 	case word == "table":
 		begin(source, role{})
-	case begins && (word == "insert" || word == "replace") && after != "(":
+	case begins && (word == "insert" || word == "replace") && after != "(": // with "(", it is the string function
 		begin(target, role{})
 	case begins && (word == "update" || word == "merge"):
 		begin(changed, changed)
@@ -187,11 +201,11 @@ func (s *scan) keyword(in *scope, word string) bool {
 		expect(changed, changed)
 	case word == "from" && in.verb != "" && in.verb != "copy" && !isComparison:
 		expect(source, source)
-	case word == "using" && (in.verb == "merge" || in.verb == "delete" && after != "("):
+	case word == "using" && (in.verb == "merge" || in.verb == "delete" && after != "("): // JOIN t USING (id) names columns
 		expect(source, source)
-	case (word == "join" || word == "straight_join") && in.list != role{} && before != "for":
+	case (word == "join" || word == "straight_join") && in.list != role{} && before != "for": // FOR JOIN is part of a hint
 		in.next = in.list
-	case word == "update" && (before == "for" || before == "key" && s.word(-2) == "no"):
+	case word == "update" && followsFor:
 		s.locksRows = true
 	case word == "for" && (before == "index" || before == "key"): // a hint, as in USE INDEX FOR JOIN
 	case endsTables[word] || word == "update":

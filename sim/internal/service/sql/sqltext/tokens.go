@@ -73,7 +73,10 @@ func (d Dialect) next(sql string) (_ token, length int, isToken bool) {
 }
 
 func isOfWord(c byte) bool {
-	return c == '_' || c == '$' || c >= 0x80 || '0' <= c && c <= '9' || 'a' <= c|0x20 && c|0x20 <= 'z'
+	isLetter := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
+	isDigit := '0' <= c && c <= '9'
+	isBeyondASCII := c >= 0x80
+	return isLetter || isDigit || isBeyondASCII || c == '_' || c == '$'
 }
 
 // through returns the length of a text up to the end of the first mark after an index, or else its whole length.

@@ -219,8 +219,13 @@ func (x *exchange) answer() config.Answer {
 			answer.Truth = r.lastRow.Truth()
 		}
 		changesRows := i < len(s.Parts) && s.Parts[i].ChangesRows()
-		answer.Wrote = answer.Wrote || r.count > 0 && (changesRows || !r.hasRows && s.Call.Name != "SELECT")
-		if answer.Result = history.Succeeded; r.count == 0 && (changesRows || r.hasRows) {
+		// The count is that of the rows returned or, for a result without rows, that of the rows affected.
+		countsChanges := changesRows || !r.hasRows && s.Call.Name != "SELECT"
+		if countsChanges && r.count > 0 {
+			answer.Wrote = true
+		}
+		answer.Result = history.Succeeded
+		if r.count == 0 && (changesRows || r.hasRows) {
 			answer.Result = history.Nothing
 		}
 	}

@@ -46,9 +46,10 @@ func newPacket(sequence byte, body []byte) (p Packet) {
 	for ; ; sequence++ {
 		n := min(len(body), longestFrame)
 		p = append(le.AppendUint32(p, uint32(n)|uint32(sequence)<<24), body[:n]...)
-		if body = body[n:]; n < longestFrame {
+		if n < longestFrame { // a full frame is always continued, if only by an empty one
 			return p
 		}
+		body = body[n:]
 	}
 }
 
@@ -89,15 +90,19 @@ type Stream struct {
 
 // Add returns the packets that some more bytes complete.
 func (s *Stream) Add(b []byte) (whole []Packet) {
-	for s.rest = append(s.rest, b...); len(s.rest) >= s.full+headerLength; {
+	s.rest = append(s.rest, b...)
+	for len(s.rest) >= s.full+headerLength {
 		length := frameLength(s.rest[s.full:])
 		end := s.full + length
 		if end > len(s.rest) {
 			break
 		}
-		if s.full = end; length < headerLength+longestFrame {
-			whole, s.rest, s.full = append(whole, s.rest[:end:end]), s.rest[end:], 0
+		if length >= headerLength+longestFrame { // the packet continues in the next frame
+			s.full = end
+			continue
 		}
+		whole = append(whole, s.rest[:end:end])
+		s.rest, s.full = s.rest[end:], 0
 	}
 	return whole
 }

@@ -77,7 +77,10 @@ func (c *Conversation) Sent(b []byte) (call history.Call, isCall bool) {
 		if p != nil {
 			touched = touched.With(c.transaction.Run(p.Statement))
 		}
-		if p != nil && (p.Statement != sqltext.Ping || m.Kind() == Query) && (announced == x || announced == nil && !x.isCall) {
+		isStatement := p != nil && (p.Statement != sqltext.Ping || m.Kind() == Query)
+		// A write announces at most one exchange, and none that an earlier write has announced.
+		belongsToCall := announced == x || announced == nil && !x.isCall
+		if isStatement && belongsToCall {
 			if announced == nil {
 				announced, x.isCall, call = x, true, p.Call
 			}
@@ -98,13 +101,15 @@ func (c *Conversation) skipStartup(b []byte) []byte {
 	if c.started {
 		return b
 	}
-	for c.startup = append(c.startup, b...); ; {
+	c.startup = append(c.startup, b...)
+	for {
 		r := bytes.NewReader(c.startup)
 		packet, err := ReadStartup(r)
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 			return nil
 		}
-		if c.startup = c.startup[len(c.startup)-r.Len():]; !packet.WantsEncryption() {
+		c.startup = c.startup[len(c.startup)-r.Len():]
+		if !packet.WantsEncryption() {
 			c.started, c.exchanges = true, []*exchange{{}, {}} // the first is the login
 			return c.startup
 		}
@@ -157,16 +162,20 @@ func (c *Conversation) Answered(b []byte) (answers []config.Answer) {
 		answer.Truth = x.truth
 		answer.Wrote = x.wrote || x.rolledBack && c.hasWritten
 		c.hasWritten = (c.hasWritten || x.wrote) && !isFatal && string(m.body().take(1)) != "I" // which means idle
-		if answer.IsRefused = x.isRefused; !x.isCall && x.isRefused {
+		answer.IsRefused = x.isRefused
+		if !x.isCall && x.isRefused {
 			answer.Unannounced = x.refused()
 		}
 		if x.isCall || answer.Unannounced != nil {
 			answers = append(answers, answer)
 		}
-		if c.exchanges = c.exchanges[1:]; len(c.exchanges) == 0 {
+		c.exchanges = c.exchanges[1:]
+		if len(c.exchanges) == 0 {
 			c.exchanges = []*exchange{{}}
 		}
-		if m.Kind() == Ready && !m.InTransaction() && len(c.exchanges) == 1 && len(c.exchanges[0].executed) == 0 {
+		// A client that pipelines may already have sent the statements of its next transaction.
+		hasSentMore := len(c.exchanges) > 1 || len(c.exchanges[0].executed) > 0
+		if m.Kind() == Ready && !m.InTransaction() && !hasSentMore {
 			c.transaction.End()
 		}
 	}
@@ -214,7 +223,8 @@ func (x *exchange) hear(m Message) {
 		}
 	case Complete, Suspended, EmptyQuery:
 		tag := r.text()
-		if x.result = history.Succeeded; strings.HasSuffix(tag, " 0") {
+		x.result = history.Succeeded
+		if strings.HasSuffix(tag, " 0") { // the tag ends with the number of rows, as in "UPDATE 0"
 			x.result = history.Nothing
 		}
 		changesRows := slices.Contains([]string{"INSERT", "UPDATE", "DELETE", "MERGE"}, sqltext.Verb(tag))
