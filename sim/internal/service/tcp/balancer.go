@@ -4,7 +4,6 @@ import (
 	"net"
 	"slices"
 
-	"driftlock/clock"
 	"driftlock/sim/internal/base/draw"
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/history"
@@ -45,11 +44,11 @@ func (n *Network) Balance(from *cluster.Client, port int) (client int) {
 
 // isParted reports whether a cut parts two clients now, in either direction.
 func (n *Network) isParted(a, b int) bool {
-	sc, now := &n.cluster.Scenario, clock.Duration(n.cluster.Now)
+	sc, now := &n.cluster.Scenario, n.cluster.Now
 	return slices.ContainsFunc(sc.Network.Cuts, func(cut network.Cut) bool {
 		parts := func(from, to int) bool {
 			return slices.Contains(cut.From, sc.Clients[from].Name) && slices.Contains(cut.To, sc.Clients[to].Name)
 		}
-		return cut.At <= now && (cut.For == 0 || now < cut.At+cut.For) && (parts(a, b) || parts(b, a))
+		return isInEffect(cut, now) && (parts(a, b) || parts(b, a))
 	})
 }

@@ -126,7 +126,8 @@ func (g *segment) drawDelivery() network.Delivery {
 	}
 	r := route{s.Client.ID, s.Other, g.kind == data && g.tries == 0}
 	n.sent[r]++
-	if m.Nth = n.sent[r]; !r.isWrite {
+	m.Nth = n.sent[r]
+	if !r.isWrite {
 		m.Nth += firstOther
 	}
 	return n.links.Send(n.cluster.Now, m)

@@ -223,11 +223,13 @@ func (s *Socket) reachesOtherEnd() int64 {
 	c := s.network.cluster
 	from, to, at := s.Client.Conf.Name, c.Scenario.Clients[s.Other].Name, c.Now
 	stops := func(cut network.Cut) bool {
-		parts := slices.Contains(cut.From, from) && slices.Contains(cut.To, to) ||
-			!cut.OneWay && slices.Contains(cut.From, to) && slices.Contains(cut.To, from)
-		return parts && from != to && int64(cut.At) <= at && (cut.For == 0 || at < int64(cut.At+cut.For))
+		isForward := slices.Contains(cut.From, from) && slices.Contains(cut.To, to)
+		isBackward := slices.Contains(cut.From, to) && slices.Contains(cut.To, from)
+		parts := isForward || isBackward && !cut.OneWay
+		return parts && from != to && isInEffect(cut, at)
 	}
-	for cuts := c.Scenario.Network.Cuts; ; {
+	cuts := c.Scenario.Network.Cuts
+	for { // when one cut ends, another may be in effect
 		i := slices.IndexFunc(cuts, stops)
 		switch {
 		case i < 0:
@@ -237,4 +239,9 @@ func (s *Socket) reachesOtherEnd() int64 {
 		}
 		at = int64(cuts[i].At + cuts[i].For)
 	}
+}
+
+// isInEffect reports whether a cut has begun at a time, and has not ended. One without a length never ends.
+func isInEffect(cut network.Cut, at int64) bool {
+	return int64(cut.At) <= at && (cut.For == 0 || at < int64(cut.At+cut.For))
 }
