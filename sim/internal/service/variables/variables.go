@@ -160,7 +160,8 @@ func (c *Choice) Set() *Set {
 	s := &Set{Variables: []any{&os.Args, &time.Local, &http.DefaultClient, &http.DefaultTransport, &http.DefaultServeMux}}
 	var zeroed []any
 	for _, p := range packages() {
-		if s.Packages = append(s.Packages, c.has(p) && p.problem == ""); c.has(p) {
+		s.Packages = append(s.Packages, c.has(p) && p.problem == "")
+		if c.has(p) {
 			s.Variables, zeroed = append(s.Variables, p.copied...), append(zeroed, p.zeroed...)
 			s.initializers = append(s.initializers, p.initialize)
 		}
