@@ -52,8 +52,10 @@ func log2(i uint64) (l uint64) {
 	for range logBits {
 		high, low := bits.Mul64(x, x)
 		l = l<<1 | high>>63
-		if x = high; high>>63 == 0 {
+		if high>>63 == 0 {
 			x = high<<1 | low>>63
+		} else {
+			x = high // half of the square, which is below 2 again
 		}
 	}
 	return l

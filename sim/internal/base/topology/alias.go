@@ -36,9 +36,15 @@ func (e Endpoint) Split() (host, port string) {
 
 func (e Endpoint) valid() bool {
 	host, port := e.Split()
-	_, err := strconv.ParseUint(port, 10, 16)
 	isName := e != "" && !strings.ContainsAny(host, ":/@ ,")
-	return (isName || net.ParseIP(host) != nil) && (port == "" && host == string(e) || err == nil)
+	if !isName && net.ParseIP(host) == nil {
+		return false
+	}
+	if port == "" {
+		return host == string(e) // the port is optional, but "db:" is malformed
+	}
+	_, err := strconv.ParseUint(port, 10, 16)
+	return err == nil
 }
 
 // CheckAliases returns what is wrong with the aliases of a test.
