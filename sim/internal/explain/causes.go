@@ -48,9 +48,12 @@ func tookKeys(sc scenario.Scenario, v verdict.Verdict) (took []scenario.Fault) {
 		return nil
 	}
 	worst := v.Worst()
+	if verdict.Offender(worst) == "" {
+		return nil // no lease was trusted for too long
+	}
 	lease := cmp.Or(worst.Other, worst.Lease)
 	for _, b := range v.Blocks {
-		if verdict.Offender(worst) == "" || b.Ends != verdict.Forgotten || b.Owner != lease.Owner || b.To != lease.ExclusionEnds {
+		if b.Ends != verdict.Forgotten || b.Owner != lease.Owner || b.To != lease.ExclusionEnds {
 			continue
 		}
 		n, last := &sc.Nodes[b.Node], scenario.Fault{}
