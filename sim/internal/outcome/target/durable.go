@@ -24,11 +24,14 @@ func WithDurableServers(original scenario.Scenario) (sc scenario.Scenario, forge
 	var kept []scenario.Fault
 	for _, f := range sc.Faults {
 		n := slices.IndexFunc(sc.Nodes, func(n scenario.Node) bool { return n.Name == f.On })
-		loses := n >= 0 && f.Loses(&sc.Nodes[n]) || isHost(f.On) && fault.Of(f.Kind).Has(fault.EndsProgram)
-		if forgets = forgets || loses; n >= 0 && f.Kind == fault.Crash {
-			f.By, loses = 0, false
-		}
-		if !loses {
+		serverLoses := n >= 0 && f.Loses(&sc.Nodes[n])
+		hostLoses := isHost(f.On) && fault.Of(f.Kind).Has(fault.EndsProgram) // its data is in its memory
+		forgets = forgets || serverLoses || hostLoses
+		switch {
+		case n >= 0 && f.Kind == fault.Crash: // a durable server still crashes, but loses no write
+			f.By = 0
+			kept = append(kept, f)
+		case !serverLoses && !hostLoses:
 			kept = append(kept, f)
 		}
 	}

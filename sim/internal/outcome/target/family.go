@@ -31,7 +31,14 @@ var (
 
 // isIdentifier reports whether a word is a number as a whole, although it has letters.
 func isIdentifier(word string) bool {
-	runs := len(digits.FindAllStringIndex(word, 2))
-	return runs > 0 && hexWord.MatchString(word) || runs > 1 && len(word) >= longWord/2 ||
-		len(word) >= longWord && (runs > 0 || upperWord.MatchString(word))
+	switch runsOfDigits := len(digits.FindAllStringIndex(word, 2)); {
+	case runsOfDigits == 0: // a long word in lower case is more likely a name
+		return len(word) >= longWord && upperWord.MatchString(word)
+	case hexWord.MatchString(word): // as in "3fa9c1"
+		return true
+	case runsOfDigits == 1: // a short one is more likely a name with a number, such as "worker12"
+		return len(word) >= longWord
+	default: // as in "x7kq2mzp"
+		return len(word) >= longWord/2
+	}
 }

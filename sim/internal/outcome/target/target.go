@@ -93,8 +93,11 @@ func (t *Target) AfterCheck(lasts, ttl clock.Duration) (_ scenario.Scenario, ok 
 // belongs to a handshake, and one that a store can never execute may have failed in one.
 func IsStrikable(h *history.History, c *history.Call) bool {
 	isLocal := event.IsLocal(c.Name) && !event.IsInFake(c)
-	known := (event.IsRequest(c) || isLocal) && !(event.IsToStore(h, c) && c.Result == history.Errored)
-	return known && c.At < int64(h.Scenario.Until) && c.Result != history.Postponed && !event.StaysOnMachine(h, c)
+	if !event.IsRequest(c) && !isLocal {
+		return false
+	}
+	mayBeHandshake := c.Result == history.Postponed || event.IsToStore(h, c) && c.Result == history.Errored
+	return !mayBeHandshake && c.At < int64(h.Scenario.Until) && !event.StaysOnMachine(h, c)
 }
 
 // A CallID is what calls have in common that need to be struck only once.

@@ -103,7 +103,8 @@ func (c *Timeline) LockSteps() (steps []int) {
 		for step := t.after + 1; step < t.until; step++ {
 			e := &c.h.All[step-1]
 			isResult := e.Kind == history.Granted || e.Kind == history.Refused || e.Kind == history.Releasing
-			if int(e.Client) == t.client && (isResult || step == extended || e.Kind == history.Lost && e.Note != 0) {
+			isLoss := e.Kind == history.Lost && e.Note != 0
+			if int(e.Client) == t.client && (isResult || isLoss || step == extended) {
 				steps = append(steps, step)
 			}
 		}

@@ -129,7 +129,8 @@ func representatives(requests []*Request, n int) []*Request {
 	times := map[[2]string]int{}
 	for _, r := range slices.Backward(requests) {
 		same := [2]string{r.Text, r.Reply}
-		if times[same]++; times[same] == 1 || times[same] == 2 && r.Writes { // a write that repeats may be the bug
+		times[same]++
+		if times[same] == 1 || times[same] == 2 && r.Writes { // a write that repeats may be the bug
 			distinct = append(distinct, r)
 		}
 	}

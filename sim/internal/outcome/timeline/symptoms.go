@@ -114,12 +114,17 @@ func (r *Request) followsAtOnce(failed *Request) bool {
 func (c *Timeline) Repeated() *Request {
 	k := ranking{Timeline: c, before: c.Requests}
 	for _, r := range c.Requests {
-		if r.Rank == 0 || !event.IsToRedis(r.Call) || !r.Served.Happened() || r.Trip.Error == "" {
+		lacksReply := r.Served.Happened() && r.Trip.Error != ""
+		if r.Rank == 0 || !event.IsToRedis(r.Call) || !lacksReply {
 			continue
 		}
 		again := k.retry(r)
-		isSameCall := again != nil && again.For == r.For && again.Where() == r.Where()
-		if isSameCall && again.Served.Happened() && (r.Writes || again.Writes) && again.followsAtOnce(r) {
+		if again == nil || !again.Served.Happened() {
+			continue
+		}
+		isSameCall := again.For == r.For && again.Where() == r.Where()
+		writes := r.Writes || again.Writes
+		if isSameCall && writes && again.followsAtOnce(r) {
 			return r
 		}
 	}
