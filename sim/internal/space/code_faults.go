@@ -70,6 +70,13 @@ func (d *draft) preemptions(programs []scenario.Client) {
 // with exact clocks may compare those of two machines.
 func (sp *Space) mayTick(sc scenario.Scenario) bool {
 	pause := scenario.Aimed{Kind: fault.PauseBefore, On: sc.Clients[0].Name, For: sc.Lock.TTL / 10}
-	areExact := sp.bound == 0 && len(sp.beyond) == 0 || sp.skew != nil && *sp.skew == 0
-	return slices.Contains(sp.always, fault.Tick) || !areExact && sp.allowsAimed(pause.Kind) && sp.editsSpare(sc, pause, 0)
+	lacksDrift := sp.bound == 0 && len(sp.beyond) == 0
+	lacksSkew := sp.skew != nil && *sp.skew == 0
+	switch {
+	case slices.Contains(sp.always, fault.Tick):
+		return true // the test has asked for ticks
+	case lacksDrift || lacksSkew:
+		return false
+	}
+	return sp.allowsAimed(pause.Kind) && sp.editsSpare(sc, pause, 0)
 }

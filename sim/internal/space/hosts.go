@@ -24,8 +24,9 @@ func (sp *Space) checkHosts() error {
 	}
 	sc := scenario.Plain(sp.clients[1], min(max(sp.nodes[1], 1), 26))
 	for _, name := range sp.hosts {
-		if sc.Clients = append(sc.Clients, scenario.Client{Name: name, Host: true}); sc.Check() != nil {
-			return fmt.Errorf("the host %.40q: %w", name, sc.Check())
+		sc.Clients = append(sc.Clients, scenario.Client{Name: name, Host: true})
+		if err := sc.Check(); err != nil {
+			return fmt.Errorf("the host %.40q: %w", name, err)
 		}
 	}
 	return nil
@@ -86,12 +87,18 @@ func (d *draft) lateCommits(label string) {
 
 func (d *draft) strikeHost(class string, c *scenario.Client) {
 	label, ends := class+"."+c.Name, class == "death" || class == fault.Shutdown
-	if !d.has(class, 3) || !d.happens(label, 4) || ends && !d.sp.hostsEnd() || class == fault.Pause && d.sp.pauses != nil {
+	if !d.has(class, 3) || !d.happens(label, 4) {
+		return
+	}
+	if ends && !d.sp.hostsEnd() {
+		return
+	}
+	if class == fault.Pause && d.sp.pauses != nil {
 		return
 	}
 	f := d.fault(label, class, &scenario.Node{Name: c.Name, Clock: c.Clock}, d.instant(label))
 	if ends {
-		f.For = d.length(label)
+		f.For = d.length(label) // a host always starts again
 	}
 	d.sc.Faults = append(d.sc.Faults, f)
 }

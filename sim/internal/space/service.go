@@ -145,7 +145,8 @@ func (d *draft) service() {
 		l.GiveUp = min(l.GiveUp, max(s.Recovery/8, clock.Duration(time.Millisecond)))
 		l.NodeTimeout = min(l.NodeTimeout, l.GiveUp)
 	}
-	if d.faultsEnd = d.sc.Until; d.sp.length == nil { // there must be room for a shutdown, and for the pauses that are set
+	d.faultsEnd = d.sc.Until
+	if d.sp.length == nil { // there must be room for a shutdown, and for the pauses that are set
 		room := s.Shutdown
 		if d.sp.pauses != nil {
 			room = max(room, d.sp.pauses.high)
