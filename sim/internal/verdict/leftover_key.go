@@ -75,8 +75,8 @@ func due(c *Checker, a *attempt, b *Block, timeout, longest int64) int64 {
 	return due
 }
 
-// problem returns when a problem between a client and a node was over that there was between two
-// instants; -1: there was none.
+// problem looks for something that kept a client from reaching a node between two instants. It returns when that was
+// over, or -1 if there was nothing.
 func problem(c *Checker, a *attempt, node int, from, until int64, exited bool) int64 {
 	if end := max(overlap(c.nodes[node].Away, from, until), overlap(c.clients[a.Client].Away, from, until)); end >= 0 {
 		return end
@@ -95,7 +95,8 @@ func problem(c *Checker, a *attempt, node int, from, until int64, exited bool) i
 		if e.At < from || int(e.Node) != node || e.Client != a.Client {
 			continue
 		}
-		if event.NeverArrives(e) || e.Kind == history.GaveUp || exited && e.Kind == history.Answered && late(c, e) {
+		isLateForExit := exited && e.Kind == history.Answered && late(c, e) // the client may not have waited for it
+		if event.NeverArrives(e) || e.Kind == history.GaveUp || isLateForExit {
 			return e.At
 		}
 	}

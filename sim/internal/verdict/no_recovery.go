@@ -40,11 +40,16 @@ func takenForGood(c *Checker, end int64) {
 		b := &c.Blocks[i]
 		set := c.origin(b)
 		lasts := b.when >= lockop.Forever && b.From <= end && end < b.To
-		if !lasts || set.Client < 0 || set.Op == lockop.OpChange || !c.isLock(set.Key) || !c.isGone(set, end) {
+		if !lasts {
+			continue
+		}
+		isSetAsLock := set.Client >= 0 && set.Op != lockop.OpChange && c.isLock(set.Key)
+		if !isSetAsLock || !c.isGone(set, end) {
 			continue
 		}
 		asked := cmp.Or(bits.OnesCount64(c.keys[set.Key].servers), len(c.nodes))
-		if stuck[set.Key]++; stuck[set.Key] == asked-asked/2 { // no rival can get a majority
+		stuck[set.Key]++
+		if stuck[set.Key] == asked-asked/2 { // no rival can get a majority
 			lifetime := "it has no TTL"
 			if event.SetsEndlessTTL(set) {
 				lifetime = "its TTL is a century or more"
@@ -67,9 +72,10 @@ func (c *Checker) isGone(executed *history.Event, by int64) bool {
 		switch e := &c.h.All[i]; {
 		case e.Client != executed.Client || e.At >= by:
 		case c.exits(e):
-			if running = 0; e.At >= since {
+			if e.At >= since {
 				return true
 			}
+			running = 0 // an earlier program has ended, with all its processes
 		case e.Kind == history.Started:
 			running++
 		case e.Kind == history.Ended:

@@ -80,7 +80,8 @@ func compareUnderEachKey(c *Checker, w *write, writes []write) {
 // followsSection reports whether a write belongs to later work than the section of its lease: its read also came after that.
 func followsSection(c *Checker, w *write) bool {
 	l, read := w.lease, event.ReadStep(w.Event)
-	return l != nil && l.grant.Kind == history.Entered && l.Released && read != 0 && c.h.Event(read).At >= l.TrustEnds
+	isEndedSection := l != nil && l.grant.Kind == history.Entered && l.Released
+	return isEndedSection && read != 0 && c.h.Event(read).At >= l.TrustEnds
 }
 
 // fenced reports whether a write to a resource that the scenario does not declare has a fencing token.
