@@ -17,7 +17,9 @@ func FactorPPB(s string) (int64, error) {
 	if len(part) > 9 && strings.Trim(part[9:], "0") != "" {
 		ppb++
 	}
-	if err != nil || whole == "" || strings.Trim(whole, "0") != "" || strings.Trim(part, digits) != "" || ppb >= 1e9 {
+	beginsWithZero := whole != "" && strings.Trim(whole, "0") == ""
+	isDecimal := err == nil && strings.Trim(part, digits) == ""
+	if !beginsWithZero || !isDecimal || ppb >= 1e9 { // rounding up may have made it 1
 		return 0, fmt.Errorf(`%.40q: must be from 0 to below 1, as a decimal number such as "0.01"`, s)
 	}
 	return ppb, nil
