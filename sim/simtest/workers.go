@@ -198,13 +198,16 @@ func (s *searcher) join(w *worker) {
 	case hasFailed && w.err != nil: // the code has written to its log
 		s.t.Logf("worker %v:\n%s", w.shard, output)
 	}
-	switch {
-	case trouble == "":
+	if trouble == "" {
 		s.Result.Add(&record.Result)
 		return
-	case s.isDone || s.isCancelled() || s.how.time == 0 && (hasFailed || len(s.Result.Failures) > 0):
+	}
+
+	// A search without a time budget ends at its first failure, so it no longer needs the shard.
+	endsAtFailure := s.how.time == 0 && (hasFailed || len(s.Result.Failures) > 0)
+	if s.isDone || s.isCancelled() || endsAtFailure {
 		announce(s.t, fmt.Sprintf("worker %v %s", w.shard, trouble))
-	default:
+	} else {
 		announce(s.t, fmt.Sprintf("this process searches shard %v too, because its worker %s", w.shard, trouble))
 		s.Result.Add(s.standIn(w.shard))
 	}
