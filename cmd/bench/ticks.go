@@ -82,7 +82,8 @@ func countRuns(outputs []bytes.Buffer) (ran, twice int) {
 	runs := map[string]int{}
 	for i := range outputs {
 		for line := range strings.Lines(outputs[i].String()) {
-			if runs[line]++; runs[line] == 2 {
+			runs[line]++
+			if runs[line] == 2 {
 				twice++
 			}
 		}
