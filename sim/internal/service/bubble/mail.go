@@ -221,7 +221,8 @@ func (d *core) deliverNext(receiver *cluster.Client) {
 		}
 		waiting := d.mail.waiting
 		l := waiting[receiver][0]
-		if waiting[receiver] = waiting[receiver][1:]; len(waiting[receiver]) > 0 {
+		waiting[receiver] = waiting[receiver][1:]
+		if len(waiting[receiver]) > 0 {
 			d.deliverNext(receiver)
 		}
 		l.deliver(receiver)

@@ -125,7 +125,10 @@ func (calls *storeCalls) read() {
 func (p process) Commits(client fmt.Stringer) <-chan struct{} {
 	address, _ := client.(*net.TCPAddr)
 	w, s := p.d.w, p.acquirePeers().dialled[address]
-	if w.History.Closed || s == nil || s.calls == nil || len(s.calls.open) == 0 || s.calls.open[0].answered == nil {
+	if w.History.Closed || s == nil || s.calls == nil {
+		return nil
+	}
+	if len(s.calls.open) == 0 || s.calls.open[0].answered == nil {
 		return nil
 	}
 	n := s.calls.open[0].n
