@@ -129,6 +129,8 @@ func TestOnlyALocalServerGrantsAtOnce(t *testing.T) {
 	s := servers[0]
 	wantWait(t, lockOn(t, elsewhere(t, s)), "remote", true)
 	wantWait(t, lockOn(t, wrapper{newClient(t, s.Addr)}), "a wrapper that hides the address", true)
+	onlyDialer := newClient(t, "", func(o *redis.Options) { o.Dialer = dialTo(s) })
+	wantWait(t, lockOn(t, onlyDialer), "a dialer without an address", true)
 	wantWait(t, lockOn(t, embeddingClient{newClient(t, s.Addr)}), "a wrapper that shows it", false)
 	wantWait(t, lockOn(t, newClient(t, s.Addr)), "loopback", false)
 	wantWait(t, lockOn(t, newClient(t, socket)), "a Unix socket", false)

@@ -221,7 +221,17 @@ func (q *lifeQuery) learnNewLife(ctx context.Context, life *store.Life, age time
 // isLocal reports whether the client's options name a server on this machine. Those of a Sentinel client name no server.
 func (n *Node) isLocal() bool {
 	c, ok := n.client.(interface{ Options() *redis.Options })
-	return ok && isOnThisMachine(c.Options().Network, c.Options().Addr)
+	if !ok {
+		return false
+	}
+
+	// A user whose dialer knows the way may leave Addr empty. go-redis then fills in its default, wherever the server is.
+	const defaultAddr = "localhost:6379"
+	o := c.Options()
+	if o.Addr == defaultAddr && hasOwnDialer(o) {
+		return false
+	}
+	return isOnThisMachine(o.Network, o.Addr)
 }
 
 // isOnThisMachine judges an address by its text. It looks up no name.

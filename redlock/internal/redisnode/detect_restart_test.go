@@ -1,6 +1,30 @@
 package redisnode
 
-import "testing"
+import (
+	"net"
+	"testing"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// These clients never dial.
+func TestDefaultAddressIsLocalOnlyWithTheDefaultDialer(t *testing.T) {
+	own := new(net.Dialer).DialContext
+	for name, c := range map[string]struct {
+		options *redis.Options
+		want    bool
+	}{
+		"no options":              {&redis.Options{}, true},
+		"only a dialer":           {&redis.Options{Dialer: own}, false},
+		"a dialer and an address": {&redis.Options{Dialer: own, Addr: "127.0.0.1:6379"}, true},
+	} {
+		client := redis.NewClient(c.options)
+		if got := New(client).isLocal(); got != c.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+		client.Close()
+	}
+}
 
 func TestIsOnThisMachine(t *testing.T) {
 	for addr, want := range map[string]bool{

@@ -89,8 +89,7 @@ func addressOf(n store.Node) string {
 	if r, ok := n.(*Node); ok {
 		switch c := r.client.(type) {
 		case *redis.Client:
-			dialer := runtime.FuncForPC(reflect.ValueOf(c.Options().Dialer).Pointer()).Name()
-			if !strings.Contains(dialer, ".NewDialer.") { // the one of go-redis
+			if hasOwnDialer(c.Options()) {
 				return ""
 			}
 		case *redis.ClusterClient:
@@ -102,6 +101,12 @@ func addressOf(n store.Node) string {
 		}
 	}
 	return n.Name()
+}
+
+// hasOwnDialer reports whether the user has replaced the dialer of go-redis.
+func hasOwnDialer(o *redis.Options) bool {
+	name := runtime.FuncForPC(reflect.ValueOf(o.Dialer).Pointer()).Name()
+	return !strings.Contains(name, ".NewDialer.")
 }
 
 // identity returns what two nodes over one store have in common: the Redis client, or the
