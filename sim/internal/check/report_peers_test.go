@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -172,19 +173,40 @@ func TestMomentAmongPeers(t *testing.T) {
 		sim.OpenMailbox[heartbeat](p, "n").Send("c2", heartbeat{note, 7})
 		p.Sleep(time.Second)
 	}))
-	at := func(p moment.Position) string {
-		m, err := moment.Of(o.History, p)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return m.String()
-	}
 	for i, e := range o.History.All {
 		if e.Kind == history.Carried {
-			says(t, at(moment.Position{Step: i + 1}), `Network: c1 to c2 heartbeat{Note: "x+", Round: 7} sent at step`, "!Keys:")
+			says(t, momentText(t, o, moment.Position{Step: i + 1}), `Network: c1 to c2 heartbeat{Note: "x+", Round: 7} sent at step`, "!Keys:")
 		}
 	}
-	says(t, at(moment.Position{Time: time.Millisecond}), `c1 promised "leader" to c2`, "no message is in flight", "!Keys:")
+	says(t, momentText(t, o, moment.Position{Time: time.Millisecond}), `c1 promised "leader" to c2`, "no message is in flight", "!Keys:")
+}
+
+// Without latency, a message leaves and arrives in one instant, so only the step says whether it is in flight.
+func TestMomentOfAMessageWithoutLatency(t *testing.T) {
+	t.Parallel()
+	sc := amongPeers(2)
+	sc.Network = network.Config{}
+	o := inspected(t, sc, func(p *sim.Process) {
+		box := sim.OpenMailbox[heartbeatAck](p, "acks")
+		if p.Client() == "c1" {
+			p.Sleep(time.Second)
+			box.Send("c2", heartbeatAck{7})
+			return
+		}
+		box.Receive(p.Context())
+		p.Logf("received")
+	})
+	sent := 1 + slices.IndexFunc(o.History.All, func(e history.Event) bool { return e.Kind == history.Carried })
+	says(t, momentText(t, o, moment.Position{Step: sent}), `c1 to c2 heartbeatAck{Round: 7} sent at step`)
+	says(t, momentText(t, o, moment.Position{Time: time.Second}), "no message is in flight")
+}
+
+func momentText(t *testing.T, o *outcome.Outcome, at moment.Position) string {
+	m, err := moment.Of(o.History, at)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return m.String()
 }
 
 func TestMessagesOverTCPAwaitNoReply(t *testing.T) {
@@ -208,13 +230,18 @@ func TestMessagesOverTCPAwaitNoReply(t *testing.T) {
 	says(t, shortTrace(o)+report.Of(o, "here", nil), "repeated messages", "!no reply", "!never received", "!heartbeat 15")
 }
 
+type electionHabits struct {
+	waitsAfterStart bool // it backs nobody for a TTL
+	defersToLeader  bool // each ack restarts its timer, so a slow clock loses every election, and not only the first
+}
+
 // electsFastest lets the peer lead whose timer fires first, which favors a fast clock. A peer that acks a heartbeat
 // backs nobody else for a TTL.
-func electsFastest(allowance time.Duration, waitsAfterStart bool) sim.Workload {
+func electsFastest(allowance time.Duration, habits electionHabits) sim.Workload {
 	return func(p *sim.Process) {
 		box, clk := sim.OpenMailbox[any](p, "lease"), p.Clock()
 		backed, promised := "", clk.Now()
-		if waitsAfterStart {
+		if habits.waitsAfterStart {
 			promised = promised.Add(leaseTTL)
 		}
 		promise := func(to string) bool {
@@ -246,6 +273,9 @@ func electsFastest(allowance time.Duration, waitsAfterStart bool) sim.Workload {
 			case e := <-box.Chan():
 				if m, ok := e.Message.(heartbeat); ok && promise(e.From) {
 					box.Send(e.From, heartbeatAck{m.Round})
+					if habits.defersToLeader {
+						campaign.Reset(backoff())
+					}
 				}
 				if left := leaseTTL - allowance - clk.Since(asked); e.Message == (heartbeatAck{round}) && left > 0 {
 					round, leave = 0, p.Critical("leader") // with its own vote, one ack is a majority of three
@@ -262,14 +292,15 @@ func TestMarginAmongPeersWithMuchDrift(t *testing.T) {
 	thorough(t)
 	// With 10 % of drift, a promise lasts TTL / 1.1, so the allowance must be 2/11 of the TTL.
 	drifting := threePeers().Drift(10 * clock.Percent)
-	check(t, drifting, 0, electsFastest(leaseTTL/10, true)).fails(t, "two-holders")
-	check(t, drifting, 0, electsFastest(leaseTTL/5, true)).passes(t, `margin`)
+	habits := electionHabits{waitsAfterStart: true, defersToLeader: true}
+	check(t, drifting, 0, electsFastest(leaseTTL/10, habits)).fails(t, "two-holders")
+	check(t, drifting, 0, electsFastest(leaseTTL/5, habits)).passes(t, `margin`)
 }
 
 // The margin is measured in other runs than the reported one, and there another voter may restart.
 func TestAdviceNamesThePeerOfTheCause(t *testing.T) {
 	thorough(t)
-	s := newSearch(t, threePeers(), electsFastest(leaseTTL/10, false))
+	s := newSearch(t, threePeers(), electsFastest(leaseTTL/10, electionHabits{}))
 	for _, voter := range []string{"c2", "c3"} {
 		rival := map[string]int{"c2": 2, "c3": 1}[voter]
 		sc := amongPeers(3)

@@ -83,6 +83,21 @@ func TestWhatEstimatesShow(t *testing.T) {
 	}
 }
 
+// A rival with a random backoff may be late in one seed, and the margin with a bare majority then looks too large.
+func TestBareMajorityIsTriedUntilTwoSeedsAgree(t *testing.T) {
+	found := func(seed uint64, is clock.Duration, bare bool) estimate {
+		return estimate{seed: seed, margin: &ledger.Margin{Is: is}, bareMajority: bare, hasSpareVoters: !bare}
+	}
+	one := &requestEstimates{estimates: []estimate{found(1, 90*ms, false), found(1, 500*ms, true)}}
+	if !one.wants(true) {
+		t.Error("after one seed, no further bare majority is wanted")
+	}
+	one.estimates = append(one.estimates, found(2, 90*ms, false), found(2, 400*ms, true))
+	if one.wants(true) {
+		t.Error("two seeds agree, but a further bare majority is wanted")
+	}
+}
+
 func TestRefuterMovesFaultsWithAStart(t *testing.T) {
 	p := candidateRun{baseline: &baseline{sc: scenario.Plain(2, 1)}, lease: 10 * sec, cut: 3 * sec}
 	p.starts = []clock.Duration{sec, 5 * sec}
