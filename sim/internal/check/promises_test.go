@@ -271,6 +271,18 @@ func TestCorrectVotedLeasePasses(t *testing.T) {
 	}
 }
 
+// No late reply exposes this holder, because its timeout is shorter than its allowance. A pause would.
+func TestPromisedWorkWithoutDeadlineGetsWarning(t *testing.T) {
+	for _, by := range []voterKind{byPeers, byFake} {
+		t.Run(string(by), func(t *testing.T) {
+			thorough(t)
+			l := fourSeconds(by, time.Second)
+			l.countsFromReply, l.timeout = true, 200*time.Millisecond
+			check(t, l.space(3), 3, l.work).isRejected(t, `\[no-deadline:leader\]`)
+		})
+	}
+}
+
 // In basic simulation, package time does not drift, so such a lease seems to need no allowance.
 func TestPromisesOnPackageTimeGetWarning(t *testing.T) {
 	machines.Exclude(t)

@@ -63,8 +63,11 @@ func lapsesOf(r *outcome.Outcome) (list []lapse) {
 
 // ends reports whether a lease rests on the promise of a lapse.
 func (l lapse) ends(lease verdict.Lease) bool {
-	isOwn := lease.Key == l.key && lease.Client == l.run.Scenario.Clients[l.holder].Name
-	return isOwn && lease.Granted < int64(l.at+l.length) && int64(l.at) <= lease.TrustEnds
+	return l.isOfHolder(lease) && lease.Granted < int64(l.at+l.length) && int64(l.at) <= lease.TrustEnds
+}
+
+func (l lapse) isOfHolder(lease verdict.Lease) bool {
+	return lease.Key == l.key && lease.Client == l.run.Scenario.Clients[l.holder].Name
 }
 
 // scenario returns the run of a lapse with the worst clocks. Ok is false if the space rules out the partition or the hardship.
@@ -166,8 +169,7 @@ func DrawLapse(sp space.Space, r *outcome.Outcome) (_ scenario.Scenario, ok bool
 func (s *Strategy) seePromises(r *outcome.Outcome) {
 	for _, l := range verdict.PromisedLeases(&r.Verdict) {
 		family := target.Family(l.Key)
-		isBrief := !hasDeadline(l) && l.TrustEnds-l.Granted <= int64(r.Scenario.Lock.TTL/2)
-		if isBrief || s.work.promised[family] {
+		if isBrief(r, l) || s.work.promised[family] {
 			continue
 		}
 		s.work.promised[family] = true
@@ -175,6 +177,10 @@ func (s *Strategy) seePromises(r *outcome.Outcome) {
 		p := priority{tier: min(s.marginTier(), clockSteps)}
 		s.plan(e, p, func() ledger.Reason { return s.measureLapses(e, r.Scenario.Inputs) })
 	}
+}
+
+func isBrief(r *outcome.Outcome, l verdict.Lease) bool {
+	return !hasDeadline(l) && l.TrustEnds-l.Granted <= int64(r.Scenario.Lock.TTL/2)
 }
 
 func hasDeadline(l verdict.Lease) bool { return l.Deadline < scenario.Never/2 }
@@ -186,6 +192,7 @@ const mostLapses = 3
 func (s *Strategy) measureLapses(e *ledger.Entry, inputs drawn.Inputs) ledger.Reason {
 	why := ledger.NoCalmWork
 	var worst lapse // that has shown the margin
+	var grants []lapse
 	for n, machines := range []int64{2, scenario.MaxMachines} {
 		sc := s.withoutLatency(s.withWorstClocks(space.Clocks{}, machines))
 		sc.Seed, sc.Inputs = uint64(n+1), inputs
@@ -194,6 +201,7 @@ func (s *Strategy) measureLapses(e *ledger.Entry, inputs drawn.Inputs) ledger.Re
 			return ledger.OutOfTime
 		}
 		lapses := slices.DeleteFunc(lapsesOf(calm), func(l lapse) bool { return target.Family(l.key) != target.Family(e.Name) })
+		grants = append(grants, lapses[:min(len(lapses), 1)]...)
 		for _, l := range lapses[:min(len(lapses), mostLapses)] {
 			why = ledger.NoOutage
 			before := e.Margin
@@ -204,6 +212,10 @@ func (s *Strategy) measureLapses(e *ledger.Entry, inputs drawn.Inputs) ledger.Re
 				worst = l
 			}
 		}
+	}
+	if slices.ContainsFunc(grants, s.worksAfterPause) {
+		e.Margin = nil // a pause can use up any margin
+		return ledger.NoDeadline
 	}
 	if e.Margin != nil {
 		s.noteUntriedDrift(e.Margin, worst)
@@ -235,6 +247,23 @@ func (s *Strategy) tryLapse(e *ledger.Entry, l lapse) (isDone bool) {
 		}
 	}
 	return s.OnlyMargin || try(restarts) && try(steppedClocks)
+}
+
+// worksAfterPause pauses a holder for a whole lease as it reads its grant, and reports whether it then still begins work that
+// is not brief. Such a holder has no deadline. The run itself passes, because the pause excuses the section.
+func (s *Strategy) worksAfterPause(l lapse) bool {
+	requests := l.requests()
+	sc, ok := l.scenario(s.Space, onlyDrift)
+	if !ok || len(requests) == 0 {
+		return false
+	}
+	first := &requests[len(requests)-1]
+	r := s.try(s.WithAimed(sc, first, fault.PauseAfterReply, l.length))
+	return r != nil && slices.ContainsFunc(verdict.PromisedLeases(&r.Verdict), func(lease verdict.Lease) bool {
+		begins := clock.Duration(lease.Granted)
+		isUnbacked := l.at+l.length-1 <= begins && begins < l.at+2*l.length // the promise is over, and the holder is still cut off
+		return l.isOfHolder(lease) && isUnbacked && !isBrief(r, lease)
+	})
 }
 
 // closestLease returns the lease with the least margin in the run of a lapse, and the end of its holder's trust. The lease is
