@@ -237,6 +237,10 @@ func TestAdviceOnPromises(t *testing.T) {
 			mistake: func(l *votedLease) { l.startsIn = 50 * time.Millisecond },
 			want:    "through a gap of 5\\d.*ms.* was lost in a restart.* before any wait. A later call can replace",
 		},
+		"promises too little after a restart": {
+			mistake: func(l *votedLease) { l.cutsFirstBy = time.Second },
+			want:    "Try: let a voter save each renewal .* after its restart ended too early",
+		},
 		"votes by the date": {
 			mistake: func(l *votedLease) { l.votesByDate = true },
 			want:    "Try: let a voter time its promise on a monotonic clock",

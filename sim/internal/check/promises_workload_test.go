@@ -39,6 +39,7 @@ type votedLease struct {
 	missesSuspends  bool          // the holder counts on a clock that stops in a suspend
 	votesByDate     bool          // a voter counts on its wall clock
 	startsIn        time.Duration // a voter waits so long before its first promise
+	cutsFirstBy     time.Duration // a voter's first promise is so much shorter than a lease
 }
 
 // space returns the space for some number of clients.
@@ -90,7 +91,7 @@ func (l votedLease) vote(p *sim.Process) {
 	if l.startsIn > 0 {
 		p.Sleep(l.startsIn)
 	}
-	l.promise(p, "", now())
+	l.promise(p, "", now().Add(-l.cutsFirstBy))
 	box := sim.OpenMailbox[time.Duration](p, "votes")
 	for {
 		from, round, err := box.Receive(p.Context())

@@ -53,6 +53,7 @@ func cureOfPromise(sc *scenario.Scenario, v *verdict.Violation, p *verdict.Promi
 			return f.Kind == kind && f.On == on && p.Renewed <= int64(f.At+f.For) && int64(f.At) <= v.End()
 		})
 	}
+	isOutlasted := elapsedOn(sc, holder, p.Renewed, v.End()) > p.Length // no allowance would help
 	switch isPeer := p.Node >= len(sc.Nodes); {
 	case p.Ends == verdict.Forgotten:
 		return fmt.Sprintf("let a voter back nobody for a lease after each start, or keep its promise on disk. If it does, "+
@@ -65,7 +66,10 @@ func cureOfPromise(sc *scenario.Scenario, v *verdict.Violation, p *verdict.Promi
 		return fmt.Sprintf("let a voter time its promise on a monotonic clock: a step of its wall clock has shortened the promise of %s", voter)
 	case strikes(fault.Suspend, holder):
 		return suspendCure
-	case elapsedOn(sc, holder, p.Renewed, v.End()) > p.Length:
+	case isOutlasted && isPeer && strikes(fault.Crash, voter):
+		return fmt.Sprintf("let a voter save each renewal before it sends the grant, or back nobody for a whole lease after each start: "+
+			"the promise that %s made after its restart ended too early", voter)
+	case isOutlasted:
 		return "end all work within the lease, and count that on a monotonic clock, from the request that the voters have answered: " +
 			holder + " has outlasted the promise even on its own clock"
 	}
