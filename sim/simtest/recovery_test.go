@@ -280,6 +280,24 @@ func TestAcquireWaitsForAFreeLock(t *testing.T) {
 	mustMatch(t, oneLine(report.Of(o, "here", nil)), `^no-recovery .* has waited for the lock on "k" .* Waits: .*recovery_test.go`)
 }
 
+// The server restarts at 60 s, and the run ends at 120 s. The lock leaves the server out for one TTL, or a minute at most.
+func TestLockIsNotFreeWhileItWaitsOutARestart(t *testing.T) {
+	sc := serviceWith(scenario.Fault{Kind: fault.Crash, On: "A", At: seconds(50), For: seconds(10)})
+	sc.Nodes[0].TellsStart = true
+	long := newJudge(t, func(p *sim.Process) {
+		p.Sleep(65 * time.Second)
+		p.Lock().Acquire(p.Context(), "k", 5*time.Minute)
+	}).Try(sc, judge.How{Inspect: true})
+	if long.Failed() || len(long.Verdict.Leases) > 0 {
+		t.Errorf("want a pass in which the lock still waits at the end, got %d leases and %v", len(long.Verdict.Leases), long.Violation)
+	}
+
+	stuck := newJudge(t, func(p *sim.Process) {
+		p.Witness(neverWakes{}).Acquire(p.Context(), "k", 10*time.Second)
+	}).Try(sc, judge.How{Inspect: true})
+	mustMatch(t, oneLine(report.Of(stuck, "here", nil)), `^no-recovery .* has waited for the lock on "k"`)
+}
+
 func TestFaultsOfAServiceAreShown(t *testing.T) {
 	sc := serviceWith(
 		scenario.Fault{Kind: fault.Shutdown, On: "c2", At: seconds(3), For: seconds(1)},

@@ -104,7 +104,7 @@ func waitsInVain(c *Checker, end int64) {
 		key := c.h.Text(w.Key)
 		held := slices.ContainsFunc(c.Leases, func(l Lease) bool { return l.Key == key && l.TrustEnds > since })
 		taken := slices.ContainsFunc(c.Blocks, func(b Block) bool { return b.Key == key && b.From < since && since < b.To })
-		if !held && !taken {
+		if !held && !taken && !c.mayWaitOutRestart(int(w.Client), since) {
 			c.report(Violation{Invariant: scenario.NoRecovery, At: end, Key: key}, end,
 				"%s has waited for the lock on %q since %v, although it has been free since %v or longer",
 				c.client(w), key, w.At, since)

@@ -88,3 +88,16 @@ func restartWait(sc *scenario.Scenario, m *machines, ttls []time.Duration) int64
 	}
 	return 0
 }
+
+// mayWaitOutRestart reports whether a client's lock may still leave out a server that has restarted, at some instant.
+func (c *Checker) mayWaitOutRestart(client int, at int64) bool {
+	wait := restartWait(c.sc, &c.machines, c.sc.TTLs(c.TTLs))
+	for i, n := range c.sc.Nodes {
+		for _, down := range c.nodes[i].Down {
+			if n.TellsStart && down.To <= at && at-down.To < c.clock(client).LongestWait(down.To, wait) {
+				return true
+			}
+		}
+	}
+	return false
+}
