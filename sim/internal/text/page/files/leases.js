@@ -31,7 +31,7 @@ export function drawLeases(canvas, title = 'Leases') {
       canvas.bar(l, bar, `${run.lanes[lane].name} holds the lock from ${seconds(l.from)} s to ${seconds(l.to)} s`);
       if (!l.backed) continue;
       canvas.bar({ from: l.from, to: l.exclusive }, { class: 'exclusive', y: y + 20, height: 4 },
-        `The servers keep other clients out until ${seconds(l.exclusive)} s`);
+        `Other clients cannot get the lock until ${seconds(l.exclusive)} s`);
     }
     canvas.y += 31 + drawViolations(canvas, violations.filter((x) => x.lane === lane), own);
   }

@@ -142,7 +142,10 @@ function updateOutcomes() {
   if (subject !== outcomesFor) outcomes.clear();
   outcomesFor = subject;
   const status = byId('headline').querySelector('.badge')?.classList[1] ?? '';
-  outcomes.set(Math.round(sliders.factor.read(sc)), status);
+  // A linked scenario may hold with 0.0204, which says nothing about the position 0.020.
+  const position = sliders.factor.read(sc);
+  const isOnPosition = Math.abs(position - Math.round(position)) < 1e-9;
+  if (isOnPosition) outcomes.set(Math.round(position), status);
   drawOutcomes();
 }
 
