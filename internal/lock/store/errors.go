@@ -14,7 +14,7 @@ var (
 // Errors with which a transport or a node refuses a request. Package redlock documents them.
 var (
 	ErrOverloaded  = errors.New("too many requests wait in this process")
-	ErrClosed      = errors.New("Close was called on this lock")
+	ErrClosed      = errors.New("Close was called on this lock") //lint:ignore ST1005 Close is a method of the lock.
 	ErrBadArgument = errors.New("bad argument")
 )
 

@@ -24,7 +24,7 @@ func TestPortable(t *testing.T) {
 		"link{n: 1, next: #0}":         ring,
 		`["a": 1s, "b": 2s]`:           map[string]*time.Duration{"b": new(2 * time.Second), "a": new(time.Second)},
 		"1970-01-01T00:00:05Z":         time.Unix(5, 0).In(time.FixedZone("", 3600)),
-		"[?, ?, ?, ?, ?, ?, nil]":      []any{time.Now(), time.Local, TestPortable, make(chan int), &client{port: 1}, &skipped{1}, nil},
+		"[?, ?, ?, ?, ?, ?, nil]":      []any{time.Now(), time.Local, TestPortable, make(chan int), &client{port: 1, mu: nil}, &skipped{1}, nil},
 	} {
 		if got := Portable(value, reflect.TypeFor[skipped]()); got != want {
 			t.Errorf("got %s, want %s", got, want)

@@ -22,7 +22,7 @@ func countWithoutLock(p *sim.Process) {
 	rdb, ctx := simredis.Client(p, "A"), p.Context()
 	n, _ := rdb.Get(ctx, "visits").Int()
 	p.Sleep(time.Second)
-	if before, err := rdb.GetSet(ctx, "visits", n+1).Int(); err == nil && before != n {
+	if before, err := rdb.Do(ctx, "getset", "visits", n+1).Int(); err == nil && before != n {
 		p.Fatalf("the counter went from %d to %d", before, n+1)
 	}
 }
