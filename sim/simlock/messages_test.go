@@ -113,8 +113,9 @@ func TestFailureShowsTheHolders(t *testing.T) {
 	r.flags = []string{"-driftlock.at=63s", "-driftlock.html=page.html"}
 	r.expect(t, false, `Trust: c2 holds lease 3, since 1m0\S*s Network:`)
 	page, err := os.ReadFile(filepath.Join(r.folder, "page.html"))
-	if leases := strings.Count(string(page), `"inferred":true`); err != nil || leases != 4 {
-		t.Errorf("want a page with 4 leases, got %d (%v)", leases, err)
+	leases, backed := strings.Count(string(page), `"exclusive":`), strings.Count(string(page), `"backed":true`)
+	if err != nil || leases != 4 || backed != 0 {
+		t.Errorf("want a page with 4 leases and no claim about servers, got %d leases and %d claims (%v)", leases, backed, err)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/diagnosis"
 	"driftlock/sim/internal/check/judge"
@@ -15,6 +16,7 @@ import (
 // This file tests that a diagnosis repeats no work, and that its report loses nothing by that.
 
 func TestSearchForCalmRunEndsOnlyIfRunsRepeat(t *testing.T) {
+	machines.Exclude(t) // there the seed also orders the goroutines, so that runs differ although the code draws nothing
 	t.Parallel()
 	const lucky = 60 // the first seed whose run fails without a fault
 	for draws, wantTried := range map[bool]int{false: 21, true: lucky + 1} {
