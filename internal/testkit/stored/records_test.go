@@ -49,7 +49,7 @@ func TestRecordsOfTestsKeepTheirVerdicts(t *testing.T) {
 		{"b92afa47", "Undone-*", 1, "FAIL", "a later Offsets has replaced it"},
 		{"e9bceb38", "Step-*", 0, "PASS", "869 scenarios"},
 		{"e9bceb38", "Semaphore-*", 1, "FAIL", "That makes 3 holders"},
-		{"e8f433f7", "GaveUp-*", 0, "PASS", "The search gave up"},
+		{"e8f433f7", "GaveUp-*", 0, "PASS", "search gave up adding slow replies"},
 	} {
 		t.Run(c.release+"/"+c.files, func(t *testing.T) {
 			files := glob(t, recordsOf(c.release)+"/TestRecord"+c.files+".jsonl")

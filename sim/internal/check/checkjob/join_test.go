@@ -89,6 +89,9 @@ func filled() *Result {
 	r := new(Result)
 	fill(reflect.ValueOf(r).Elem())
 	r.Failures[0].Format = "" // no record has it, because only the process that has found the failure uses it
+	for i := range r.Coverage.Ledger.Entries {
+		r.Coverage.Ledger.Entries[i].IsOnlyCutPoint = false // for the same reason
+	}
 
 	r.Coverage.CalmExit.IsFarFromDeadline = false // an exit is never about that
 	return r
