@@ -1,7 +1,7 @@
 package simtest
 
-// This file decides how a test was invoked. Each entry point does that once, and passes the result down, so that nothing else
-// reads Driftlock's flags and environment variables. Those of rapid are in rapid.go.
+// This file decides how a test was invoked. Each entry point does that once, and passes the result down.
+// Rapid's flags and environment variables are read in rapid.go.
 
 import (
 	"encoding/json"
