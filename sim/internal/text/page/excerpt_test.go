@@ -91,3 +91,22 @@ func TestOverlappingSectionsAreDrawn(t *testing.T) {
 		t.Errorf("the page opens with %+v, want both sections", shown)
 	}
 }
+
+// A lane without a bar says that its client was outside the section.
+func TestSectionsBesideTheOverlapAreDrawn(t *testing.T) {
+	t.Parallel()
+	const batches = 3
+	_, c := render(t, scenario.Plain(2, 1), world.Do(func(p *world.Process) {
+		if _, err := p.Lock().Acquire(p.Context(), "k", 1e9); err != nil {
+			return
+		}
+		for range batches {
+			leave := p.Critical("work")
+			p.Sleep(7e8)
+			leave()
+		}
+	}))
+	if shown := slices.DeleteFunc(c.Leases, func(l lease) bool { return l.Key != c.Key }); len(shown) != 2*batches {
+		t.Errorf("the page opens with %+v, want %d sections of each client", shown, batches)
+	}
+}
