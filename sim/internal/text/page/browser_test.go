@@ -5,9 +5,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"driftlock/internal/testkit/webtest"
 	"driftlock/sim/internal/run/runner"
+	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
@@ -22,6 +24,10 @@ func TestInBrowser(t *testing.T) {
 		pages := webtest.Pages{"/others": "/long"}
 		pages["/long"], _ = longPage(t)
 		pages["/long-names"] = longNamesPage(t)
+		pages["/no-lock"], _ = render(t, scenario.Plain(2, 1), world.Do(func(p *world.Process) {
+			defer p.Critical("work")()
+			p.Sleep(time.Second)
+		}))
 		pages["/lost-update"] = lostUpdatePage(t)
 		for i, file := range files {
 			name := strings.TrimSuffix(filepath.Base(file), ".json")

@@ -21,14 +21,16 @@ export function drawLeases(canvas, title = 'Leases') {
   const violations = violationsInSight().sort((a, b) => Math.abs(a.from - run.at) - Math.abs(b.from - run.at));
   if (!ofKey.length && !run.violations.length) return;
   canvas.heading(ofKey.length || title !== 'Leases' ? title : 'Violation', ofKey.length ? `on "${view.key}"` : '');
+  const state = ofKey.every((l) => l.section) ? 'in the section' : 'holds the lock';
 
   for (const lane of [...lanes].sort((a, b) => a - b)) {
     const y = canvas.y + 4;
-    canvas.name(lane, y + 13, 'holds the lock');
+    canvas.name(lane, y + 13, state);
     const own = leases.filter((l) => l.lane === lane);
     for (const l of own) {
       const bar = { class: 'valid', y, height: 18, rx: 2, fill: colourOf(lane), 'data-lease': run.leases.indexOf(l) };
-      canvas.bar(l, bar, `${run.lanes[lane].name} holds the lock from ${seconds(l.from)} s to ${seconds(l.to)} s`);
+      const does = l.section ? 'is in the section' : 'holds the lock';
+      canvas.bar(l, bar, `${run.lanes[lane].name} ${does} from ${seconds(l.from)} s to ${seconds(l.to)} s`);
       if (!l.backed) continue;
       canvas.bar({ from: l.from, to: l.exclusive }, { class: 'exclusive', y: y + 20, height: 4 },
         `Other clients cannot get the lock until ${seconds(l.exclusive)} s`);

@@ -11,7 +11,7 @@ import { clamp } from '../../web/files/plot.js';
  *   offset?: string, clock?: number[][]}} Lane
  * @typedef {{from: number, allowance?: number}} Term
  * @typedef {Span & {lane: number, key: string, exclusive: number, subject?: boolean, backed?: boolean,
- *   terms?: Term[]}} Lease
+ *   section?: boolean, terms?: Term[]}} Lease
  * @typedef {Span & {lane: number, key: string, holder: number, ends: string, promise?: boolean}} StoredKey
  * @typedef {Span & {lane: number, text: string}} Fault
  * @typedef {Span & {lane: number, key: string, invariant: string, text: string, late?: Span, line: number,

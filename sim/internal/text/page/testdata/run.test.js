@@ -185,6 +185,11 @@ async function checkNarrowWindow(open) {
   const named = await open('/long-names', 390);
   const labels = named.all('#chart .name:has(title) .strong').map((label) => label.textContent);
   named.check(new Set(labels).size === 2, 'shortened names differ, and have tooltips');
+
+  const unlocked = await open('/no-lock', 1280);
+  const chart = unlocked.text('#chart');
+  unlocked.check(chart.includes('is in the section') && !chart.includes('holds the lock'), 'a section is not called a lock');
+  slow.check(slow.text('#chart').includes('holds the lock'), 'a lease is called a lock');
 }
 
 /** @param {Page} page */
