@@ -7,7 +7,7 @@
 //	belief     which locks the processes believe that they hold
 //	runner     puts a world together, and starts its runs
 //	cluster    the servers, the messages and the faults
-//	machine    what a machine's clocks show, and when it runs
+//	machine    what a scenario does to each machine
 //	queue      the events to come, in order
 //	flawed     a lock with bugs that can be switched on, to test the simulator
 //	endpoint   what a simulated Redis gets from its machine
