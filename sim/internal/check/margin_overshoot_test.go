@@ -1,12 +1,15 @@
 package check_test
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"time"
 
 	"driftlock/clock"
 	"driftlock/sim"
+	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/space"
 	"driftlock/sim/simtest"
 
 	"github.com/jonboulle/clockwork"
@@ -127,4 +130,34 @@ func TestMarginOfAJobWithAHeartbeat(t *testing.T) {
 			t.Errorf("%+v: got %v, want %v", job, m, want)
 		}
 	}
+}
+
+// renewsAtOnce is a leader like that of Kubernetes. It counts from replies, which can be 5 s late. It trusts its key of 16 s
+// for 10 s after the grant, and for 12 s after each renewal. Its first renewal follows the grant at once.
+func renewsAtOnce(p *sim.Process) {
+	rdb := clientWithTimeout(p, 5*time.Second)
+	if !rdb.SetNX(p.Context(), "lock", p.Name(), 16*time.Second).Val() {
+		return
+	}
+	held, lose := context.WithCancel(p.Context())
+	watchdog := p.Clock().AfterFunc(10*time.Second, lose)
+	defer watchdog.Stop()
+	defer p.Critical("leader")()
+	go func() {
+		for ok := true; ok; ok = clock.Sleep(held, p.Clock(), 2*time.Second) == nil {
+			if rdb.Eval(held, renewsLock, []string{"lock"}, p.Name(), 16_000).Val() == int64(1) && watchdog.Stop() {
+				watchdog.Reset(12 * time.Second)
+			}
+		}
+	}()
+	<-held.Done()
+}
+
+// The first renewal doesn't move the key's expiry, and gives the holder less time than a late grant does. It must not be
+// taken for a request of the work, because its own reply can be late too: 16 s/1.005 - 12 s/0.995 - 5 s is -1.14 s.
+func TestMarginOfARenewalThatFollowsItsGrant(t *testing.T) {
+	thorough(t)
+	s := search.New(newJudge(t, renewsAtOnce), space.Space(sim.Service()), search.Config{})
+	s.Measure(func() bool { return true })
+	result{text: s.Coverage.Brief("test")}.hasNoFailedRun(t, `Margin: -1\.1\d+s at most`)
 }

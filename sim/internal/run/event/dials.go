@@ -2,11 +2,10 @@ package event
 
 import "driftlock/sim/internal/run/history"
 
-// IsRefusedDial reports whether an event is the first message of a connection, which a partition or a crashed server refuses.
-func IsRefusedDial(h *history.History, e *history.Event) bool {
-	if !IsRefused(e) {
-		return false
-	}
-	text := h.Text(e.Note)
-	return e.Kind == history.Sent && text == "connect" || e.Kind == history.Carried && text == "SYN"
+// IsDial reports whether an event is the first message of a connection.
+func IsDial(h *history.History, e *history.Event) bool {
+	return e.Kind == history.Sent && h.Text(e.Note) == "connect" || e.Kind == history.Carried && h.Text(e.Note) == "SYN"
 }
+
+// IsRefusedDial reports whether an event is a dial that a partition or a crashed server refuses.
+func IsRefusedDial(h *history.History, e *history.Event) bool { return IsRefused(e) && IsDial(h, e) }

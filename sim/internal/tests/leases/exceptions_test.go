@@ -1,6 +1,10 @@
 package leases
 
-import "driftlock/sim/internal/check/coverage/ledger"
+import (
+	"time"
+
+	"driftlock/sim/internal/check/coverage/ledger"
+)
 
 // exceptions has each lease that the search cannot measure, by the name of its subtest and its own name, with the reason.
 var exceptions = map[string]ledger.Reason{
@@ -17,6 +21,13 @@ var exceptions = map[string]ledger.Reason{
 	"TestMarginIsTheArithmetic/table/114 export":      ledger.NoDeadline,
 	"TestMarginIsTheArithmetic/table/259 import":      ledger.NoDeadline,
 	"TestMarginIsTheArithmetic/table/419 import":      ledger.NothingExcludes,
+	"TestMarginOfAJob/26 export":                      ledger.Varies,
+	"TestMarginOfAJob/32 export":                      ledger.EndsEarly,
+	"TestMarginOfAJob/62 export":                      ledger.Retries,
+	"TestMarginOfAJob/68 export":                      ledger.EndsEarly,
+	"TestMarginOfAJob/71 export":                      ledger.EndsEarly,
+	"TestMarginOfAJob/74 export":                      ledger.Retries,
+	"TestMarginOfAJob/78 export":                      ledger.Retries,
 	"TestMarginOfEachForm/15 export":                  ledger.NotByClient,
 	"TestMarginOfEachForm/23 export":                  ledger.NotByClient,
 	"TestMarginOfEachForm/36 export":                  ledger.WaitsForUser,
@@ -25,4 +36,10 @@ var exceptions = map[string]ledger.Reason{
 	"TestMarginOfEachForm/67 export":                  ledger.NoDeadline,
 	"TestMarginOfEachForm/79 export":                  ledger.WaitsForUser,
 	"TestMarginOfEachForm/100 export":                 ledger.NotByClient,
+}
+
+// tooLarge has each lease whose measured margin exceeds the arithmetic, with the difference. The section "When the margin
+// is too large" of docs/reference/search.md must name its cause.
+var tooLarge = map[string]time.Duration{
+	"TestMarginOfAJob/59 export": 70 * time.Millisecond, // its renewals and its other requests are all POSTs to one host
 }

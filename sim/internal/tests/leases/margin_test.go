@@ -271,7 +271,7 @@ func compare(t *testing.T, pr program, at place, all *ledger.Ledger) {
 		case reason != ledger.OK:
 		case got == nil:
 			t.Errorf("%s is not in the ledger\nof %+v", l.Name, pr)
-		case (got.Rounded() - want).Abs() > tolerance:
+		case (got.Rounded() - tooLarge[name] - want).Abs() > tolerance:
 			t.Errorf("the margin of %s is %v, and not %v\nof %+v", l.Name, want, got.Rounded(), pr)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/history"
 )
 
 // This file measures work whose requests ignore its deadline. Take a deadline of 8 s, and a client that waits up to 3 s for
@@ -79,7 +80,8 @@ func (e *cutSearch) stretchWork(best *holderExit, t trial, own []request, deadli
 			best.takeSlowWork(s)
 			best.hasDeadline = true // also after a renewal whose work ends too early for a pause to show that
 		}
-		if !e.sendsDuring(last, span{cut, s.leftAt}) {
+		// A lost renewal may have taken the idle connection. The request is then never sent, but the holder waits for its dial.
+		if !e.sendsDuring(last, span{cut, s.leftAt}) && !e.dialsAt(last.SentAt()+total) {
 			tooLong = total
 			return true, never
 		}
@@ -102,4 +104,12 @@ func (e *cutSearch) sendsDuring(q request, during span) bool {
 	like.At = int64(during.from)
 	n := e.lastRun.Find(&like)
 	return n >= 0 && during.has(clock.Duration(e.lastRun.History.Calls[n].At))
+}
+
+// dialsAt reports whether the holder has begun to open a connection at about some time of the last trial.
+func (e *cutSearch) dialsAt(at clock.Duration) bool {
+	h, around := e.lastRun.History, span{at - e.smallDelay(), at + e.smallDelay()}
+	return slices.ContainsFunc(h.All, func(x history.Event) bool {
+		return int(x.Client) == e.holder && around.has(clock.Duration(x.At)) && event.IsDial(h, &x)
+	})
 }
