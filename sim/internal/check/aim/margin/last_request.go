@@ -81,7 +81,9 @@ func (e *cutSearch) stretchWork(best *holderExit, t trial, own []request, deadli
 			best.hasDeadline = true // also after a renewal whose work ends too early for a pause to show that
 		}
 		// A lost renewal may have taken the idle connection. The request is then never sent, but the holder waits for its dial.
-		if !e.sendsDuring(last, span{cut, s.leftAt}) && !e.dialsAt(last.SentAt()+total) {
+		due := last.SentAt() + total
+		waitsForDial := s.leftAt > due+e.smallDelay() && e.dialsAt(due)
+		if !e.sendsDuring(last, span{cut, s.leftAt}) && !waitsForDial {
 			tooLong = total
 			return true, never
 		}
