@@ -58,16 +58,16 @@ func (w pager) run(p *sim.Process) {
 
 // With clocks that are 0.5 % off, a key of 12 s expires at 11.94 s. The deadline is at 8.04 s, so a request that is
 // sent just before the deadline lasts until 11.04 s, or 11.06 s in full simulation, where its timeout drifts too. Three
-// requests can only last until 9 s.
+// requests can only last until 9 s, or 9.05 s.
 func TestMarginCountsARequestThatIgnoresTheDeadline(t *testing.T) {
 	thorough(t)
 	const ttl = 12 * time.Second
-	untilTimeout := `90\dms`
+	untilTimeout, afterThree := `90\dms`, `2\.9\d+s`
 	if simtest.OnMachines() {
-		untilTimeout = `88\dms`
+		untilTimeout, afterThree = `88\dms`, `2\.89\ds`
 	}
 	for w, margin := range map[pager]string{
-		{ttl: ttl, pages: 3}:  `2\.9\d+s`,
+		{ttl: ttl, pages: 3}:  afterThree,
 		{ttl: ttl, pages: 4}:  untilTimeout,
 		{ttl: ttl, pages: 12}: untilTimeout,
 
