@@ -185,9 +185,10 @@ func measure(t *testing.T, pr program, at place, options []sim.Option) (*ledger.
 // meetsRefuter chooses some programs of each place and form, because the refuter costs several times as much as a measurement.
 func meetsRefuter(seed int) bool { return testkit.IsLong() && seed%7 == 0 }
 
-// rare are programs that a quick run has too. In 83, the holder asks its rival again after the reply that it counts from. In
-// 121, a late rival still trusts a lease of its own.
-var rare = []int{83, 121}
+// rare are programs that a quick run has too. In 27, a holder that polls its deadline releases another lease after its last
+// renewal. In 83, the holder asks its rival again after the reply that it counts from. In 121, a late rival still trusts a lease
+// of its own.
+var rare = []int{27, 83, 121}
 
 // seedsBelow returns the seeds below a count, and the rare ones.
 func seedsBelow(count int, rare []int) (seeds []int) {

@@ -119,8 +119,9 @@ func (e *cutSearch) tryPause(exit *holderExit, undelayed trialResult, pause hold
 	}
 
 	// Take a job of 15 s whose heartbeat needs 2 s to notice a lost lease. After the pause of 20 s the job is over, so the
-	// holder has seemed to need no wind-down, and its 2 s after each shorter pause have looked like work.
-	onlyFinishes := isInside && found.exit.leftAt > exit.leftAt && e.isEndOfWork(found.exit.leftAt, undelayed)
+	// holder has seemed to need no wind-down, and its 2 s after each shorter pause have looked like work. That needs a cut
+	// that stops the work early. Otherwise a later exit is real, as that of work which polls its deadline.
+	onlyFinishes := isInside && e.isStoppedByCut(undelayed) && found.exit.leftAt > exit.leftAt && e.isEndOfWork(found.exit.leftAt, undelayed)
 	if !onlyFinishes {
 		*exit = found.exit
 	}
@@ -192,6 +193,11 @@ func (e *cutSearch) showsDeadline(pause holderDelay, limit clock.Duration, undel
 	return !mayBeTimeout
 }
 
+// isStoppedByCut reports whether the holder leaves its section earlier than it does in the baseline.
+func (e *cutSearch) isStoppedByCut(undelayed trialResult) bool {
+	return undelayed.leftAt < e.nextEnd(e.cut())-e.smallDelay()
+}
+
 // isEndOfWork reports whether a holder that leaves its section at some time does so because its work is done. That is no
 // evidence of a deadline. A job of 25 s ends at 25 s, with the cut or without it. A leader that works until the deadline
 // of its last renewal does so too, but it leaves 2 ms later if it renews 2 ms later.
@@ -203,8 +209,8 @@ func (e *cutSearch) isEndOfWork(leftAt clock.Duration, undelayed trialResult) bo
 	before := holderDelay{kind: pauseAtCut, at: e.firstSent - e.connectTime(), movesCut: true}
 	t := undelayed.with(before, max(e.smallDelay()+e.connectTime(), e.settings.ShortestPause))
 	t.rival = unmovedRivals
-	switch stopsEarlier := undelayed.leftAt < end-e.smallDelay(); {
-	case !stopsEarlier:
+	switch {
+	case !e.isStoppedByCut(undelayed):
 		end = undelayed.leftAt
 	case before.at <= e.workBegins:
 		return true // that pause would move all of the work, and a pause at the entry has shown any deadline already
