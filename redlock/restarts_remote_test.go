@@ -22,8 +22,9 @@ const remoteAddr = "192.0.2.1:6379"
 
 // dialTo returns a dialer that leads to s, whatever the address.
 func dialTo(s *testservers.Server) func(ctx context.Context, _, _ string) (net.Conn, error) {
+	addr := s.Addr // a restart writes that field, perhaps during a dial
 	return func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, "tcp", s.Addr)
+		return new(net.Dialer).DialContext(ctx, "tcp", addr)
 	}
 }
 
