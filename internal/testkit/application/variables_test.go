@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"sync/atomic"
 	"testing"
 	"time"
 	"uuid"
@@ -51,15 +52,15 @@ func TestOwnUUIDs(t *testing.T) {
 	sc := calm()
 	sc.Clients[0].Clock.Offset, sc.Clients[1].Clock.Offset = clock.Duration(50*time.Millisecond), 0
 	var j journal
-	var first uuid.UUID
+	var first atomic.Pointer[uuid.UUID]
 	run(t, sc, func(p *sim.Process) {
 		time.Sleep(300 * time.Millisecond)
 		if p.Client() == "c1" {
-			first = uuid.NewV7()
+			first.Store(new(uuid.NewV7()))
 			return
 		}
 		time.Sleep(5 * time.Millisecond)
-		j.add(p, uuid.NewV7().Compare(first))
+		j.add(p, uuid.NewV7().Compare(*first.Load()))
 	})
 	j.want(t, "c2 -1")
 }
