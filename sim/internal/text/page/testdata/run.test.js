@@ -188,7 +188,8 @@ async function checkNarrowWindow(open) {
 
   const unlocked = await open('/no-lock', 1280);
   const chart = unlocked.text('#chart');
-  unlocked.check(chart.includes('is in the section') && !chart.includes('holds the lock'), 'a section is not called a lock');
+  unlocked.check(chart.includes('is in the section'), 'a section is called a section');
+  unlocked.check(!chart.includes('holds the lock'), 'a section is not called a lock');
   slow.check(slow.text('#chart').includes('holds the lock'), 'a lease is called a lock');
 }
 
