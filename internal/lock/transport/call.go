@@ -12,7 +12,7 @@ import (
 	"driftlock/internal/lock/alarm"
 	"driftlock/internal/lock/batchsize"
 	"driftlock/internal/lock/broadcast"
-	"driftlock/internal/lock/store"
+	"driftlock/internal/lock/protocol"
 )
 
 // A call is one broadcast. It lives until every node has replied, which may be long after
@@ -20,7 +20,7 @@ import (
 type call struct {
 	transport  *Transport
 	ctx        context.Context
-	req        store.Request
+	req        protocol.Request
 	alarm      *alarm.Alarm
 	timeout    time.Duration
 	options    broadcast.Options
@@ -30,14 +30,14 @@ type call struct {
 	overdue    bool            // it has had overtime
 	callerDone <-chan struct{} // ends an overtime that is longer than the node timeout
 
-	mu       sync.Mutex    // guards the rest
-	replies  []store.Reply // in the order of arrival
-	answered uint8         // how many of them did not fail
-	done     uint8         // how many of them said Done
-	left     bool          // the caller reads no replies any more
-	heard    uint64        // the nodes that replied: one bit each
-	stuck    uint64        // the nodes that are stuck
-	silent   uint64        // the nodes of which the caller knows that they did not answer in time
+	mu       sync.Mutex       // guards the rest
+	replies  []protocol.Reply // in the order of arrival
+	answered uint8            // how many of them did not fail
+	done     uint8            // how many of them said Done
+	left     bool             // the caller reads no replies any more
+	heard    uint64           // the nodes that replied: one bit each
+	stuck    uint64           // the nodes that are stuck
+	silent   uint64           // the nodes of which the caller knows that they did not answer in time
 }
 
 // maxExcuses is how many node timeouts a starved process adds before it believes in an outage.
@@ -56,7 +56,7 @@ var (
 func (c *call) Options() *broadcast.Options { return &c.options }
 
 // run sends the request, and yields the replies.
-func (c *call) run(yield func(store.Reply) bool) {
+func (c *call) run(yield func(protocol.Reply) bool) {
 	t := c.transport
 	read := 0 // how many replies the caller has read
 	defer func() { c.leave(read) }()
@@ -90,7 +90,7 @@ func (c *call) run(yield func(store.Reply) bool) {
 			return
 		}
 		if t.interrupted.Load() && !c.req.Wake {
-			over = store.ErrClosed
+			over = protocol.ErrClosed
 		}
 		if over != nil {
 			c.giveUp(heard, over, yield)
@@ -152,7 +152,7 @@ func (c *call) grantOvertime() (time.Duration, error) {
 	wait := broadcast.Wait{Timeout: c.timeout, Waited: now - c.began, Silence: forever}
 	c.mu.Lock()
 	heard := c.heard
-	wait.Settled = c.req.Op == store.OpRelease && broadcast.Decided(len(t.routes), int(c.answered), int(c.done))
+	wait.Settled = c.req.Op == protocol.OpRelease && broadcast.Decided(len(t.routes), int(c.answered), int(c.done))
 	c.mu.Unlock()
 	for i := range t.routes {
 		if heard>>i&1 == 0 {
@@ -168,9 +168,9 @@ func (c *call) grantOvertime() (time.Duration, error) {
 	case more > 0:
 		return more, nil
 	case overloaded:
-		return 0, store.ErrOverloaded
+		return 0, protocol.ErrOverloaded
 	}
-	return 0, store.ErrNoAnswer
+	return 0, protocol.ErrNoAnswer
 }
 
 // starved reports whether goroutines wait for a processor so long that a node's answer may have arrived
@@ -182,9 +182,9 @@ func starved(timeout time.Duration) bool {
 }
 
 // giveUp yields a failure for each node that has not replied.
-func (c *call) giveUp(heard uint64, why error, yield func(store.Reply) bool) {
-	store.Silence(len(c.transport.routes), heard, why, func(r store.Reply) bool {
-		if why == store.ErrNoAnswer { // the other reasons say nothing about the node
+func (c *call) giveUp(heard uint64, why error, yield func(protocol.Reply) bool) {
+	protocol.Silence(len(c.transport.routes), heard, why, func(r protocol.Reply) bool {
+		if why == protocol.ErrNoAnswer { // the other reasons say nothing about the node
 			c.silent |= 1 << r.Node
 			r.Err = c.workerAt(r.Node).noAnswer()
 		}
@@ -201,7 +201,7 @@ func (c *call) wake() {
 
 // collect returns the replies after the first ones, which the caller has read, and which nodes have
 // replied. Enough means that the caller has heard enough, if these nodes are stuck.
-func (c *call) collect(read int, stuck uint64) (replies []store.Reply, heard uint64, enough bool) {
+func (c *call) collect(read int, stuck uint64) (replies []protocol.Reply, heard uint64, enough bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.stuck = stuck
@@ -209,7 +209,7 @@ func (c *call) collect(read int, stuck uint64) (replies []store.Reply, heard uin
 }
 
 func (c *call) enough() bool {
-	return store.Enough(len(c.transport.routes), int(c.answered), c.heard, c.stuck)
+	return protocol.Enough(len(c.transport.routes), int(c.answered), c.heard, c.stuck)
 }
 
 // callerLeft reports whether the caller has stopped waiting.
@@ -220,20 +220,20 @@ func (c *call) callerLeft() bool {
 }
 
 // Receive implements Receiver.
-func (c *call) Receive(r store.Reply) {
+func (c *call) Receive(r protocol.Reply) {
 	defer c.transport.routes[r.Node].unpin(&c.req)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.replies = append(c.replies, r)
 	c.heard |= 1 << r.Node
-	if r.Status != store.Failed {
+	if r.Status != protocol.Failed {
 		c.answered++
 	}
-	if r.Status == store.Done {
+	if r.Status == protocol.Done {
 		c.done++
 	}
 	// An acquire may be decided when half of the nodes have replied. A release needs them all.
-	decisive := c.req.Op != store.OpRelease && 2*len(c.replies) >= len(c.transport.routes)
+	decisive := c.req.Op != protocol.OpRelease && 2*len(c.replies) >= len(c.transport.routes)
 	if c.left {
 		c.reportMissed(r)
 	} else if decisive || c.enough() {
@@ -257,9 +257,9 @@ func (c *call) leave(read int) {
 
 // reportMissed reports a failure that the caller has not read. A request that its own caller
 // withdrew has not failed.
-func (c *call) reportMissed(r store.Reply) {
+func (c *call) reportMissed(r protocol.Reply) {
 	t, known := c.transport, c.silent>>r.Node&1 == 1
-	if r.Status == store.Failed && !known && BlamesNode(r.Err) && t.missed != nil {
+	if r.Status == protocol.Failed && !known && BlamesNode(r.Err) && t.missed != nil {
 		clock.Go(t.clock, func() { t.missed(c.ctx, &c.req, r) }) // the worker's mutex may be held
 	}
 }

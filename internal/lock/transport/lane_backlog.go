@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"driftlock/internal/lock/lazymap"
-	"driftlock/internal/lock/store"
+	"driftlock/internal/lock/protocol"
 )
 
 // A backlog orders the requests of a lane when more wait than fit into one batch.
@@ -41,13 +41,13 @@ type ranks [orders]time.Duration
 
 func (it *item) ranks() ranks {
 	switch own := it.options != nil; { // a user's transport has one order, see Lane
-	case !own && it.req.Op == store.OpAcquire:
+	case !own && it.req.Op == protocol.OpAcquire:
 		return ranks{forever, forever, forever, forever}
 	case !own:
 		return ranks{it.deadline(), it.deadline(), it.deadline(), forever}
-	case it.req.Op == store.OpRelease:
+	case it.req.Op == protocol.OpRelease:
 		return ranks{byDeadline: forever - 1, byChange: 0, byDue: forever}
-	case it.req.Op == store.OpAcquire:
+	case it.req.Op == protocol.OpAcquire:
 		return ranks{byDeadline: forever, byChange: 1, byDue: forever}
 	case it.options.Renewal != nil && it.options.Renewal.Early > 0:
 		return ranks{byDeadline: forever, byChange: 2, byDue: it.since + it.options.Renewal.Early}
@@ -66,7 +66,7 @@ type ownerQueue struct {
 
 func (b *backlog) push(it *item) {
 	b.len++
-	if it.req.Op == store.OpExtend {
+	if it.req.Op == protocol.OpExtend {
 		b.extends++
 	}
 	if q := b.owners[holdingOf(it.req)]; q != nil {
@@ -92,7 +92,7 @@ func (b *backlog) promote(now time.Duration) {
 	for b.len > 0 && b.rankings[byDue].owners[0].ranks[byDue] <= now {
 		q := b.rankings[byDue].owners[0]
 		for _, it := range q.items {
-			if it.req.Op == store.OpExtend {
+			if it.req.Op == protocol.OpExtend {
 				q.ranks[byDeadline] = min(q.ranks[byDeadline], it.deadline())
 			}
 		}
@@ -136,7 +136,7 @@ func (b *backlog) remove(q *ownerQueue, i int) item {
 		}
 		delete(b.owners, holdingOf(it.req))
 	}
-	if it.req.Op == store.OpExtend {
+	if it.req.Op == protocol.OpExtend {
 		b.extends--
 	}
 	b.len--

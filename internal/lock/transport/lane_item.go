@@ -4,12 +4,12 @@ import (
 	"time"
 
 	"driftlock/internal/lock/broadcast"
-	"driftlock/internal/lock/store"
+	"driftlock/internal/lock/protocol"
 )
 
 // An item is a queued request.
 type item struct {
-	req     *store.Request
+	req     *protocol.Request
 	since   time.Duration      // when it was queued
 	until   time.Duration      // then it is too late to send it
 	to      Receiver           // nil: no caller waits
@@ -31,11 +31,11 @@ func (it *item) deadline() time.Duration {
 // If the caller has left, the other nodes have decided, and this one still needs the extend.
 func (it *item) hopeless(now, batch time.Duration) bool {
 	c, own := it.to.(leaver)
-	return own && it.req.Op == store.OpExtend && it.deadline()-now < min(batch+batch/8, it.req.TTL/20) && !c.callerLeft()
+	return own && it.req.Op == protocol.OpExtend && it.deadline()-now < min(batch+batch/8, it.req.TTL/20) && !c.callerLeft()
 }
 
 // isAttempt reports whether it is the first acquire of its owner.
-func (it *item) isAttempt() bool { return it.req.Op == store.OpAcquire && it.backfill() == nil }
+func (it *item) isAttempt() bool { return it.req.Op == protocol.OpAcquire && it.backfill() == nil }
 
 func (it *item) backfill() *broadcast.Backfill {
 	if it.options == nil {
@@ -50,16 +50,16 @@ type leaver interface{ callerLeft() bool }
 // A holding is what a release frees.
 type holding struct{ key, owner string }
 
-func holdingOf(r *store.Request) holding { return holding{r.Key, r.Owner} }
+func holdingOf(r *protocol.Request) holding { return holding{r.Key, r.Owner} }
 
 // supersedes reports whether a release or an extend makes an earlier request of its owner needless.
 func (it *item) supersedes(old *item) bool {
 	if old.isAttempt() {
-		return it.req.Op == store.OpRelease
+		return it.req.Op == protocol.OpRelease
 	}
 	c, ok := old.to.(leaver)
-	if !ok || old.options == nil || old.req == it.req || old.req.Op != store.OpExtend {
+	if !ok || old.options == nil || old.req == it.req || old.req.Op != protocol.OpExtend {
 		return false
 	}
-	return it.req.Op == store.OpRelease || it.req.TTL >= old.req.TTL && c.callerLeft()
+	return it.req.Op == protocol.OpRelease || it.req.TTL >= old.req.TTL && c.callerLeft()
 }

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"driftlock/internal/lock/lazymap"
-	"driftlock/internal/lock/store"
+	"driftlock/internal/lock/protocol"
 )
 
 const (
@@ -30,7 +30,7 @@ type suspect struct {
 }
 
 // noteUnanswered notes an acquire that got no answer.
-func (s *lateSets) noteUnanswered(now time.Duration, acquire *store.Request) {
+func (s *lateSets) noteUnanswered(now time.Duration, acquire *protocol.Request) {
 	h := holdingOf(acquire)
 	lazymap.Put(&s.suspects, h, suspect{until: now + min(acquire.TTL, lateSetWindow), sets: s.suspects[h].sets + 1})
 	s.backoff = firstLateSetCheck
@@ -38,7 +38,7 @@ func (s *lateSets) noteUnanswered(now time.Duration, acquire *store.Request) {
 }
 
 // noteBackfill notes that a backfill has set the key. To delete that key says nothing about an earlier SET.
-func (s *lateSets) noteBackfill(backfill *store.Request) {
+func (s *lateSets) noteBackfill(backfill *protocol.Request) {
 	if owner, suspected := s.suspects[holdingOf(backfill)]; suspected {
 		owner.sets++
 		s.suspects[holdingOf(backfill)] = owner
@@ -46,7 +46,7 @@ func (s *lateSets) noteBackfill(backfill *store.Request) {
 }
 
 // noteRelease notes a node's answer to a release.
-func (s *lateSets) noteRelease(now time.Duration, release *store.Request, answer store.Status) {
+func (s *lateSets) noteRelease(now time.Duration, release *protocol.Request, answer protocol.Status) {
 	owner, suspected := s.suspects[holdingOf(release)]
 	if !suspected {
 		return
@@ -54,7 +54,7 @@ func (s *lateSets) noteRelease(now time.Duration, release *store.Request, answer
 	if len(s.releases) == 0 {
 		s.check = now + s.backoff
 	}
-	if answer == store.Done {
+	if answer == protocol.Done {
 		owner.sets--
 	}
 	if owner.sets == 0 || owner.until <= s.check {

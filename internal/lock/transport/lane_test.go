@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/lock/store"
+	"driftlock/internal/lock/protocol"
 
 	"pgregory.net/rapid"
 )
@@ -19,9 +19,9 @@ func TestLane(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := &laneModel{T: t, keys: map[string]bool{}}
 		t.Repeat(map[string]func(*rapid.T){
-			"acquire": func(t *rapid.T) { m.push(store.OpAcquire, fmt.Sprint(len(m.calls))) },
-			"extend":  func(t *rapid.T) { m.push(store.OpExtend, m.anOwner()) },
-			"release": func(t *rapid.T) { m.push(store.OpRelease, m.anOwner()) },
+			"acquire": func(t *rapid.T) { m.push(protocol.OpAcquire, fmt.Sprint(len(m.calls))) },
+			"extend":  func(t *rapid.T) { m.push(protocol.OpExtend, m.anOwner()) },
+			"release": func(t *rapid.T) { m.push(protocol.OpRelease, m.anOwner()) },
 			"wait":    func(t *rapid.T) { m.now += time.Duration(rapid.IntRange(1, 40).Draw(t, "ms")) * ms },
 			"take":    func(*rapid.T) { m.take() },
 			"settle": func(t *rapid.T) {
@@ -49,32 +49,32 @@ type laneModel struct {
 
 // A laneCall is a request and what became of it.
 type laneCall struct {
-	store.Request
+	protocol.Request
 	model    *laneModel
 	until    time.Duration // it must not be sent later
 	sent     int           // how often
 	executed bool          // the server has executed it
 	answered bool          // and the lane knows
-	replies  []store.Reply
+	replies  []protocol.Reply
 }
 
 func (c *laneCall) String() string { return fmt.Sprint(c.Op, " ", c.Owner) }
 
-func (c *laneCall) Receive(r store.Reply) {
+func (c *laneCall) Receive(r protocol.Reply) {
 	if c.replies = append(c.replies, r); len(c.replies) > 1 {
 		c.model.Fatalf("%v got %d replies: %v", c, len(c.replies), c.replies)
 	}
-	if c.Op == store.OpRelease { // its acquire may have been on the way until now
+	if c.Op == protocol.OpRelease { // its acquire may have been on the way until now
 		c.until = c.model.now + c.TTL
 	}
 }
 
 // owed reports whether c is a release that failed and must be sent again.
 func (c *laneCall) owed() bool {
-	return c.Op == store.OpRelease && len(c.replies) > 0 && c.replies[0].Err != nil && !c.answered && c.until > c.model.now
+	return c.Op == protocol.OpRelease && len(c.replies) > 0 && c.replies[0].Err != nil && !c.answered && c.until > c.model.now
 }
 
-func (m *laneModel) find(op store.Op, owner string) *laneCall {
+func (m *laneModel) find(op protocol.Op, owner string) *laneCall {
 	i := slices.IndexFunc(m.calls, func(c *laneCall) bool { return c.Op == op && c.Owner == owner })
 	if i < 0 {
 		return nil
@@ -86,7 +86,7 @@ func (m *laneModel) find(op store.Op, owner string) *laneCall {
 func (m *laneModel) anOwner() string {
 	var owners []string
 	for _, c := range m.calls {
-		if c.Op == store.OpAcquire && m.find(store.OpRelease, c.Owner) == nil {
+		if c.Op == protocol.OpAcquire && m.find(protocol.OpRelease, c.Owner) == nil {
 			owners = append(owners, c.Owner)
 		}
 	}
@@ -96,10 +96,10 @@ func (m *laneModel) anOwner() string {
 	return rapid.SampledFrom(owners).Draw(m.T, "owner")
 }
 
-func (m *laneModel) push(op store.Op, owner string) {
+func (m *laneModel) push(op protocol.Op, owner string) {
 	wait := time.Duration(rapid.IntRange(0, 50).Draw(m.T, "patience")) * ms
-	c := &laneCall{model: m, Request: store.Request{Op: op, Key: "k", Owner: owner, TTL: laneTTL}, until: m.now + wait}
-	if op == store.OpRelease {
+	c := &laneCall{model: m, Request: protocol.Request{Op: op, Key: "k", Owner: owner, TTL: laneTTL}, until: m.now + wait}
+	if op == protocol.OpRelease {
 		c.until = 1 << 62
 	}
 	m.calls = append(m.calls, c)
@@ -119,7 +119,7 @@ func (m *laneModel) take() {
 		if c.until <= m.now || c.answered || len(c.replies) > 0 && !c.owed() {
 			m.Errorf("%v is sent, but nobody needs it any more", c)
 		}
-		if a := m.find(store.OpAcquire, c.Owner); c.Op == store.OpRelease && a.sent == 0 && m.now < a.until+laneTTL {
+		if a := m.find(protocol.OpAcquire, c.Owner); c.Op == protocol.OpRelease && a.sent == 0 && m.now < a.until+laneTTL {
 			m.Errorf("%v is sent, but its acquire was not", c)
 		}
 		c.sent++
@@ -150,17 +150,17 @@ func (m *laneModel) settle(executed, answered int, unsent bool) {
 	if len(m.batch) == 0 {
 		return
 	}
-	replies, first := make([]store.Reply, len(m.batch)), make([]bool, len(m.batch))
+	replies, first := make([]protocol.Reply, len(m.batch)), make([]bool, len(m.batch))
 	for i, c := range m.batch {
-		r := store.Reply{Err: store.ErrNoAnswer}
+		r := protocol.Reply{Err: protocol.ErrNoAnswer}
 		if i < executed {
 			c.executed = true
-			r = store.Reply{Status: m.execute(c)}
+			r = protocol.Reply{Status: m.execute(c)}
 		} else if unsent {
-			r.Err = store.ErrUnsent
+			r.Err = protocol.ErrUnsent
 		}
 		if i >= answered && i < executed {
-			r = store.Reply{Err: store.ErrNoAnswer}
+			r = protocol.Reply{Err: protocol.ErrNoAnswer}
 		}
 		replies[i], first[i], c.answered = r, len(c.replies) == 0, i < answered
 	}
@@ -185,16 +185,16 @@ func (m *laneModel) settle(executed, answered int, unsent bool) {
 	}
 }
 
-func (m *laneModel) execute(c *laneCall) store.Status {
+func (m *laneModel) execute(c *laneCall) protocol.Status {
 	switch {
-	case c.Op == store.OpAcquire:
+	case c.Op == protocol.OpAcquire:
 		m.keys[c.Owner] = true
 	case !m.keys[c.Owner]:
-		return store.Gone
-	case c.Op == store.OpRelease:
+		return protocol.Gone
+	case c.Op == protocol.OpRelease:
 		delete(m.keys, c.Owner)
 	}
-	return store.Done
+	return protocol.Done
 }
 
 // recover lets the server answer everything from now on. Then the lane must delete, by itself,
@@ -213,13 +213,13 @@ func (m *laneModel) recover() {
 			m.Fatalf("%v got no reply", c)
 		}
 		r := c.replies[0]
-		if errors.Is(r.Err, store.ErrUnsent) && c.executed && c.Op != store.OpRelease {
+		if errors.Is(r.Err, protocol.ErrUnsent) && c.executed && c.Op != protocol.OpRelease {
 			m.Errorf("%v was executed, but the reply is %v", c, r.Err)
 		}
-		if r.Err == nil && c.sent == 0 && (c.Op != store.OpRelease || r.Status != store.Gone || m.find(store.OpAcquire, c.Owner).executed) {
+		if r.Err == nil && c.sent == 0 && (c.Op != protocol.OpRelease || r.Status != protocol.Gone || m.find(protocol.OpAcquire, c.Owner).executed) {
 			m.Errorf("%v was never sent, but the reply is %v", c, r.Status)
 		}
-		if c.Op == store.OpRelease && c.until > m.now && m.keys[c.Owner] {
+		if c.Op == protocol.OpRelease && c.until > m.now && m.keys[c.Owner] {
 			m.Errorf("%v left its key on the server", c)
 		}
 	}
@@ -232,7 +232,7 @@ func TestLaneRetries(t *testing.T) {
 	var l Lane
 	var now time.Duration
 	var pauses []time.Duration
-	l.Push(0, &store.Request{Op: store.OpRelease, Key: "k", Owner: "a", TTL: 30 * time.Second}, 50*ms, nil)
+	l.Push(0, &protocol.Request{Op: protocol.OpRelease, Key: "k", Owner: "a", TTL: 30 * time.Second}, 50*ms, nil)
 	for l.Take(now) != nil {
 		l.Settle(now, nil)
 		at, _ := l.Retry()
@@ -253,18 +253,18 @@ func TestLaneMemory(t *testing.T) {
 	t.Parallel()
 	for _, hangs := range []bool{true, false} { // or refuses every batch
 		var l Lane
-		push := func(op store.Op, owner int) {
-			l.Push(time.Duration(owner)*ms, &store.Request{Op: op, Key: "k", Owner: fmt.Sprint(owner), TTL: time.Second}, 50*ms, nil)
+		push := func(op protocol.Op, owner int) {
+			l.Push(time.Duration(owner)*ms, &protocol.Request{Op: op, Key: "k", Owner: fmt.Sprint(owner), TTL: time.Second}, 50*ms, nil)
 		}
 		most := 0
 		for i := range 10_000 { // a thousand each second
 			now := time.Duration(i) * ms
-			push(store.OpAcquire, i)
+			push(protocol.OpAcquire, i)
 			if i%3 > 0 { // the other callers have crashed
-				push(store.OpRelease, i)
+				push(protocol.OpRelease, i)
 			}
 			if batch := l.Take(now); !hangs {
-				l.Settle(now, slices.Repeat([]store.Reply{{Err: store.ErrUnsent}}, len(batch)))
+				l.Settle(now, slices.Repeat([]protocol.Reply{{Err: protocol.ErrUnsent}}, len(batch)))
 			}
 			most = max(most, l.kept())
 		}
@@ -279,19 +279,19 @@ func TestLaneMemory(t *testing.T) {
 func TestLaneBatches(t *testing.T) {
 	t.Parallel()
 	var l Lane
-	push := func(op store.Op) {
+	push := func(op protocol.Op) {
 		for i := range 200 {
-			l.Push(0, &store.Request{Op: op, Key: "k", Owner: fmt.Sprint(op, i), TTL: time.Second}, time.Second, nil)
+			l.Push(0, &protocol.Request{Op: op, Key: "k", Owner: fmt.Sprint(op, i), TTL: time.Second}, time.Second, nil)
 		}
 	}
-	push(store.OpRelease)
+	push(protocol.OpRelease)
 	first := l.Take(0)
 	l.Settle(0, nil)
-	push(store.OpAcquire)
+	push(protocol.OpAcquire)
 	second := l.Take(0)
 	releases := 0
 	for _, r := range second {
-		if r.Op == store.OpRelease {
+		if r.Op == protocol.OpRelease {
 			releases++
 		}
 	}
@@ -304,7 +304,7 @@ func TestLaneBatches(t *testing.T) {
 func TestPleaIsSentOnce(t *testing.T) {
 	t.Parallel()
 	var lane Lane
-	lane.Push(0, &store.Request{Op: store.OpRelease, Key: "k", Owner: "a", TTL: time.Minute, Plea: "a plea"}, time.Second, nil)
+	lane.Push(0, &protocol.Request{Op: protocol.OpRelease, Key: "k", Owner: "a", TTL: time.Minute, Plea: "a plea"}, time.Second, nil)
 	first := lane.Take(0)[0].Plea
 	lane.Settle(0, nil)
 	again := lane.Take(time.Second)[0].Plea

@@ -5,16 +5,16 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/internal/lock/store"
+	"driftlock/internal/lock/protocol"
 )
 
-// What the transport asks of a Redis node, beyond store.Node. Package redisnode implements these interfaces. If the
+// What the transport asks of a Redis node, beyond protocol.Node. Package redisnode implements these interfaces. If the
 // transport named its types, every program with a lock would link all of go-redis, also the simulator in the browser.
 
 // A RedisServer is a node with a pool of connections, one of which may be silent while the others work.
 type RedisServer interface {
 	// DoUntil is Do, but takes no further connection once ctx has ended.
-	DoUntil(ctx context.Context, reqs []*store.Request, replies []store.Reply)
+	DoUntil(ctx context.Context, reqs []*protocol.Request, replies []protocol.Reply)
 
 	// Probe asks the server of key on another connection than that of the batch in flight.
 	Probe(ctx context.Context, key string, timeout time.Duration) (_ ProbeResult, dialErr error)

@@ -8,7 +8,7 @@ import (
 
 	"driftlock/internal/lock/batchsize"
 	"driftlock/internal/lock/lazymap"
-	"driftlock/internal/lock/store"
+	"driftlock/internal/lock/protocol"
 )
 
 // A route leads to one node. It has one main worker, and for a Redis Cluster one more for each shard, so
@@ -17,7 +17,7 @@ type route struct {
 	transport *Transport
 	index     int
 	nodes     int // of the transport
-	node      store.Node
+	node      protocol.Node
 	redis     RedisServer // node, if it is one and Config.Probes is set
 	cluster   ShardMap    // nil unless node is a Redis Cluster
 	runID     *runIDCheck
@@ -36,7 +36,7 @@ type pin struct {
 	requests int
 }
 
-func newRoute(t *Transport, index, nodes int, node store.Node) *route {
+func newRoute(t *Transport, index, nodes int, node protocol.Node) *route {
 	r := &route{transport: t, index: index, nodes: nodes, node: node}
 	if n, ok := node.(RedisServer); ok && t.config.Probes {
 		r.redis, r.cluster = n, n.Shards()
@@ -72,7 +72,7 @@ func (r *route) workers() (all []*worker) {
 }
 
 // assign returns the main worker for req. Its reply must be followed by unpin.
-func (r *route) assign(req *store.Request) *worker {
+func (r *route) assign(req *protocol.Request) *worker {
 	if r.cluster == nil {
 		return r.main
 	}
@@ -110,7 +110,7 @@ func (r *route) workerOf(key string) *worker {
 	return r.shardWorker(addr)
 }
 
-func (r *route) unpin(req *store.Request) {
+func (r *route) unpin(req *protocol.Request) {
 	if r.cluster == nil {
 		return
 	}

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"driftlock/internal/lock/store"
+	"driftlock/internal/lock/protocol"
 )
 
 // An identifier is a node that can tell which server it is. The empty ID stands for none in particular.
@@ -42,11 +42,11 @@ func (c *runIDCheck) check(ctx context.Context) error {
 	}
 	id, err := c.node.RunID(ctx)
 	if err != nil {
-		return fmt.Errorf("%w: asking for the server's run_id: %w", store.ErrUnsent, err)
+		return fmt.Errorf("%w: asking for the server's run_id: %w", protocol.ErrUnsent, err)
 	}
 	if first, _ := c.first.LoadOrStore(id, c.index); id != "" && first != c.index {
-		same := store.BadArgument("nodes %d and %d are the same server, run_id %s", first, c.index, id)
-		err = fmt.Errorf("%w: %w", store.ErrUnsent, same)
+		same := protocol.BadArgument("nodes %d and %d are the same server, run_id %s", first, c.index, id)
+		err = fmt.Errorf("%w: %w", protocol.ErrUnsent, same)
 	}
 	c.result.Store(&err)
 	return err

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"driftlock/internal/lock/batchsize"
-	"driftlock/internal/lock/store"
+	"driftlock/internal/lock/protocol"
 )
 
 // A lane has one batch in flight, so a request may wait for another caller's round trip. With WithSideLanes, and while
@@ -69,7 +69,7 @@ func newWorkerGroup(r *route, nodes int) *workerGroup {
 func (g *workerGroup) inUse() []*worker { return append([]*worker{g.main}, g.busy...) }
 
 // choose returns the worker for a request. The caller holds mu.
-func (g *workerGroup) choose(now time.Duration, req *store.Request, timeout time.Duration) *worker {
+func (g *workerGroup) choose(now time.Duration, req *protocol.Request, timeout time.Duration) *worker {
 	main := g.main
 	if !main.route.transport.hasSideLanes.Load() {
 		return main
@@ -124,7 +124,7 @@ func (g *workerGroup) mostForSideLanes() int {
 }
 
 // soonest returns the lane in which a request leaves first, while the main lane has a batch in flight.
-func (g *workerGroup) soonest(now time.Duration, req *store.Request, timeout time.Duration) *worker {
+func (g *workerGroup) soonest(now time.Duration, req *protocol.Request, timeout time.Duration) *worker {
 	idle, canSpare := g.main.route.redis.CanSpare(req.Key, 1+len(g.busy))
 	dialTime := dialRoundTrips * g.distance
 	for _, side := range g.busy {
@@ -132,7 +132,7 @@ func (g *workerGroup) soonest(now time.Duration, req *store.Request, timeout tim
 			idle--
 		}
 	}
-	mayDial := req.Op != store.OpExtend && timeout >= dialTime // a renewal must not depend on a dial
+	mayDial := req.Op != protocol.OpExtend && timeout >= dialTime // a renewal must not depend on a dial
 	if canSpare && (idle > 0 || mayDial) {
 		side := g.openSide()
 		side.dials = idle <= 0
@@ -181,12 +181,12 @@ func (g *workerGroup) closeSide(side *worker) {
 }
 
 // learn takes into account a batch that a worker has just settled.
-func (g *workerGroup) learn(now time.Duration, w *worker, replies []store.Reply) {
+func (g *workerGroup) learn(now time.Duration, w *worker, replies []protocol.Reply) {
 	w.dials = false
 	if w == g.main {
 		g.crowd -= (g.crowd + 7) / 8
 	}
-	if !slices.ContainsFunc(replies, func(r store.Reply) bool { return r.Status != store.Failed }) {
+	if !slices.ContainsFunc(replies, func(r protocol.Reply) bool { return r.Status != protocol.Failed }) {
 		if w != g.main {
 			g.pausedUntil = now + sidePause
 		}
@@ -213,7 +213,7 @@ func (l *Lane) hasFailures() bool {
 
 // has reports whether the lane has a request for the key of req in flight or in its next batch, and whether it has any
 // request of the same owner, or knows what became of that owner's acquire.
-func (l *Lane) has(req *store.Request) (key, owner bool) {
+func (l *Lane) has(req *protocol.Request) (key, owner bool) {
 	for _, items := range [...][]item{l.batch, l.waiting} {
 		for i := range items {
 			if r := items[i].req; r.Key == req.Key {

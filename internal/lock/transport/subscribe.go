@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"driftlock/internal/lock/broadcast"
-	"driftlock/internal/lock/store"
+	"driftlock/internal/lock/protocol"
 )
 
 // A subscriber is a Listener whose subscription takes time to begin, and may break. Its Listen does not report a
@@ -25,7 +25,7 @@ func ListenOf(source any) func(key string, heard func(message string), subscribe
 		return l.Subscribe
 	case broadcast.PleaListener:
 		return func(key string, heard func(string), _ func()) func() { return l.ListenWithPleas(key, heard) }
-	case store.Listener:
+	case protocol.Listener:
 		return func(key string, heard func(string), _ func()) func() { return l.Listen(key, func() { heard("") }) }
 	}
 	return nil

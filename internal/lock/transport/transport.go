@@ -13,7 +13,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/lock/batchsize"
 	"driftlock/internal/lock/broadcast"
-	"driftlock/internal/lock/store"
+	"driftlock/internal/lock/protocol"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -27,7 +27,7 @@ type Transport struct {
 	clock  clockwork.Clock
 	origin time.Time // lanes count the time from here
 	routes []*route
-	missed func(context.Context, *store.Request, store.Reply) // see Reporting
+	missed func(context.Context, *protocol.Request, protocol.Reply) // see Reporting
 
 	*transportState
 }
@@ -47,7 +47,7 @@ type transportState struct {
 //
 // After Close, broadcasts yield ErrClosed. Close waits up to a second until the requests that were accepted have been
 // answered, and names the nodes that did not answer. Releases that a node has not confirmed by then are not sent again.
-func New[N store.Node](nodes []N, c clockwork.Clock, config Config) *Transport {
+func New[N protocol.Node](nodes []N, c clockwork.Clock, config Config) *Transport {
 	t := &Transport{config: config, clock: c, origin: c.Now(), transportState: new(transportState)}
 	t.open, t.endProbes = context.WithCancel(context.Background())
 	for i, n := range nodes {
@@ -58,7 +58,7 @@ func New[N store.Node](nodes []N, c clockwork.Clock, config Config) *Transport {
 
 // Reporting returns the same transport for one lock, which gets the failures that come after a caller
 // has left. A node that is always slower than the quorum could otherwise fail for weeks unnoticed.
-func (t *Transport) Reporting(missed func(context.Context, *store.Request, store.Reply)) store.Transport {
+func (t *Transport) Reporting(missed func(context.Context, *protocol.Request, protocol.Reply)) protocol.Transport {
 	own := *t
 	own.missed = missed
 	return &own
@@ -94,21 +94,21 @@ func (t *Transport) NodeName(i int) string {
 func (t *Transport) now() time.Duration { return t.clock.Since(t.origin) }
 
 // Broadcast implements Transport.
-func (t *Transport) Broadcast(ctx context.Context, req store.Request, timeout time.Duration) iter.Seq[store.Reply] {
-	return func(yield func(store.Reply) bool) { t.BroadcastWith(ctx, req, timeout, broadcast.Options{})(yield) }
+func (t *Transport) Broadcast(ctx context.Context, req protocol.Request, timeout time.Duration) iter.Seq[protocol.Reply] {
+	return func(yield func(protocol.Reply) bool) { t.BroadcastWith(ctx, req, timeout, broadcast.Options{})(yield) }
 }
 
 var (
-	_ broadcast.Transport[store.Request, store.Reply] = (*Transport)(nil)
-	_ broadcast.Namer                                 = (*Transport)(nil)
+	_ broadcast.Transport[protocol.Request, protocol.Reply] = (*Transport)(nil)
+	_ broadcast.Namer                                       = (*Transport)(nil)
 )
 
 // BroadcastWith implements broadcast.Transport. Its iterator is for a single use.
 func (t *Transport) BroadcastWith(
-	ctx context.Context, req store.Request, timeout time.Duration, options broadcast.Options,
-) iter.Seq[store.Reply] {
+	ctx context.Context, req protocol.Request, timeout time.Duration, options broadcast.Options,
+) iter.Seq[protocol.Reply] {
 	c := &call{transport: t, ctx: ctx, req: req, timeout: timeout, options: options}
-	c.replies = make([]store.Reply, 0, len(t.routes))
+	c.replies = make([]protocol.Reply, 0, len(t.routes))
 	return c.run
 }
 
@@ -175,7 +175,7 @@ func (t *Transport) Close() error {
 		case <-idle: // both were ready
 		default:
 			late = w.group
-			errs = append(errs, fmt.Errorf("%s: %w, still waiting", t.NodeName(w.route.index), store.ErrNoAnswer))
+			errs = append(errs, fmt.Errorf("%s: %w, still waiting", t.NodeName(w.route.index), protocol.ErrNoAnswer))
 		}
 	}
 	t.awaitSubscriptions(ctx)

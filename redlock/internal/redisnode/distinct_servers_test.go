@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/lock/store"
+	"driftlock/internal/lock/protocol"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -25,7 +25,7 @@ func TestClientsAreRefusedByTheirMethods(t *testing.T) {
 		"node 0 is a redis.Ring":          checkClient(0, likeRing{}),
 		"node 1 is a redis.MultiDBClient": checkClient(1, likeMultiDB{}),
 	} {
-		if !errors.Is(err, store.ErrBadArgument) || !strings.Contains(err.Error(), want) {
+		if !errors.Is(err, protocol.ErrBadArgument) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}

@@ -3,19 +3,19 @@ package redisnode
 import (
 	"time"
 
+	"driftlock/internal/lock/protocol"
 	"driftlock/internal/lock/simhook"
-	"driftlock/internal/lock/store"
 )
 
 // demandDate is how a Redis node treats a token that was not taken from the date, because a wrapper has hidden the node
 // from its lock. It tells the lock, and calls the token too low. The call then releases the key, and asks again at once.
-func demandDate(req *store.Request, reply *store.Reply) {
+func demandDate(req *protocol.Request, reply *protocol.Reply) {
 	if req.Extra.HidesRedis == nil || DateForTokens().IsZero() {
 		return
 	}
 	req.Extra.HidesRedis.Store(true)
-	if reply.Status == store.Done {
-		reply.Status = store.Gone
+	if reply.Status == protocol.Done {
+		reply.Status = protocol.Gone
 	}
 }
 

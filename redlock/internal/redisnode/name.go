@@ -8,7 +8,7 @@ import (
 	"net"
 	"strings"
 
-	"driftlock/internal/lock/store"
+	"driftlock/internal/lock/protocol"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -44,7 +44,7 @@ func (n *Node) Database() int {
 }
 
 // LimiterOf returns the option Limiter of a go-redis client, in which a simulator passes its process, or nil.
-func LimiterOf(node store.Node) redis.Limiter {
+func LimiterOf(node protocol.Node) redis.Limiter {
 	if n, ok := node.(*Node); ok {
 		if c, ok := n.client.(*redis.Client); ok && c != nil {
 			return c.Options().Limiter

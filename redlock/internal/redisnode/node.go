@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"driftlock/internal/lock/store"
+	"driftlock/internal/lock/protocol"
 	"driftlock/internal/lock/transport"
 
 	"github.com/redis/go-redis/v9"
@@ -15,7 +15,7 @@ import (
 
 var _ transport.RedisServer = (*Node)(nil)
 
-// A Node is a store.Node over a go-redis client. redlock.RedisNode documents it.
+// A Node is a protocol.Node over a go-redis client. redlock.RedisNode documents it.
 type Node struct {
 	client  redis.UniversalClient
 	cluster *slotMap // nil: one server
@@ -42,13 +42,13 @@ func (n *Node) Shards() transport.ShardMap {
 	return n.cluster
 }
 
-// Do implements store.Node.
-func (n *Node) Do(reqs []*store.Request, replies []store.Reply) {
+// Do implements protocol.Node.
+func (n *Node) Do(reqs []*protocol.Request, replies []protocol.Reply) {
 	n.DoUntil(context.Background(), reqs, replies)
 }
 
 // DoUntil is Do, but takes no further connection once ctx has ended.
-func (n *Node) DoUntil(ctx context.Context, reqs []*store.Request, replies []store.Reply) {
+func (n *Node) DoUntil(ctx context.Context, reqs []*protocol.Request, replies []protocol.Reply) {
 	cmds := make([]*command, len(reqs))
 	for i, r := range reqs {
 		cmds[i] = newCommand(n.withDatabase(r), true)
@@ -59,17 +59,17 @@ func (n *Node) DoUntil(ctx context.Context, reqs []*store.Request, replies []sto
 		replies[i] = c.reply()
 		replies[i].Life = c.life
 		demandDate(reqs[i], &replies[i])
-		if c.wrongType() && reqs[i].Op != store.OpAcquire { // of a fenced acquire, it may be the other key
-			replies[i] = store.Reply{Status: store.WrongType}
+		if c.wrongType() && reqs[i].Op != protocol.OpAcquire { // of a fenced acquire, it may be the other key
+			replies[i] = protocol.Reply{Status: protocol.WrongType}
 			continue
 		}
 		if c.failedWith("NOPERM") || c.wrongType() {
 			replies[i].Err = fmt.Errorf("%w (the request uses %s)", replies[i].Err, keysOf(reqs[i]))
 		}
-		if reqs[i].Op == store.OpRelease && c.isForbidden() {
+		if reqs[i].Op == protocol.OpRelease && c.isForbidden() {
 			replies[i].Err = fmt.Errorf("%w: %w", ErrScriptRefused, replies[i].Err)
 		}
-		if isTimeout(c.Err()) && store.MayArriveLate(replies[i].Err) && c.unwritten != nil && c.unwritten.Load() {
+		if isTimeout(c.Err()) && protocol.MayArriveLate(replies[i].Err) && c.unwritten != nil && c.unwritten.Load() {
 			replies[i].Err = fmt.Errorf("%w: %w", transport.ErrNoConnection, redact(c.Err()))
 		}
 		if c.Err() != nil && n.cluster != nil {
@@ -85,14 +85,14 @@ func (n *Node) DoUntil(ctx context.Context, reqs []*store.Request, replies []sto
 //
 // The later commands of a key have overtaken a script that did not run. If the server has refused one of them, the order
 // may be why, as for an acquire behind a release. A refusal has changed nothing, so that command is sent again too.
-func (n *Node) repeatWithText(reqs []*store.Request, cmds []*command) (again []*command) {
+func (n *Node) repeatWithText(reqs []*protocol.Request, cmds []*command) (again []*command) {
 	if !slices.ContainsFunc(cmds, (*command).needsText) {
 		return nil
 	}
 	overtaken := map[string]bool{}
 	for i, c := range cmds {
 		key, status := reqs[i].Key, c.reply().Status
-		wasRefused := status == store.Others || status == store.Gone
+		wasRefused := status == protocol.Others || status == protocol.Gone
 		if c.needsText() || overtaken[key] && wasRefused {
 			overtaken[key] = true
 			cmds[i] = newCommand(n.withDatabase(reqs[i]), false)
@@ -103,8 +103,8 @@ func (n *Node) repeatWithText(reqs []*store.Request, cmds []*command) (again []*
 }
 
 // keysOf names the keys that a request touches. Redis does not say which one it refused.
-func keysOf(r *store.Request) string {
-	if r.Op == store.OpAcquire && r.Fence > 0 {
+func keysOf(r *protocol.Request) string {
+	if r.Op == protocol.OpAcquire && r.Fence > 0 {
 		return fmt.Sprintf("the keys %.200q and %.200q", r.Key, FenceKey(r.Key))
 	}
 	return fmt.Sprintf("the key %.200q", r.Key)

@@ -3,7 +3,7 @@
 package redisnode
 
 import (
-	"driftlock/internal/lock/store"
+	"driftlock/internal/lock/protocol"
 	"driftlock/redlock/internal/waitlist"
 
 	"github.com/redis/go-redis/v9"
@@ -23,7 +23,7 @@ func (n *Node) pleaDatabase() (db int, isKnown bool) {
 }
 
 // withDatabase returns r, or a copy of it whose plea names the database. Other nodes share r.
-func (n *Node) withDatabase(r *store.Request) *store.Request {
+func (n *Node) withDatabase(r *protocol.Request) *protocol.Request {
 	if r.Plea == "" {
 		return r
 	}

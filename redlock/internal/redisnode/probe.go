@@ -11,7 +11,7 @@ import (
 	"net"
 	"time"
 
-	"driftlock/internal/lock/store"
+	"driftlock/internal/lock/protocol"
 	"driftlock/internal/lock/transport"
 
 	"github.com/redis/go-redis/v9"
@@ -130,7 +130,7 @@ func askInHandshake(ctx context.Context, c *redis.Client, key string, timeout ti
 // probeCommand is an extend by an owner that does not exist. It changes nothing and needs no further permission, but
 // unlike a handshake it waits while writes are paused.
 func probeCommand(key string) *command {
-	return newCommand(&store.Request{Op: store.OpExtend, Key: key, Owner: "driftlock probe"}, false)
+	return newCommand(&protocol.Request{Op: protocol.OpExtend, Key: key, Owner: "driftlock probe"}, false)
 }
 
 func isTimeout(err error) bool {

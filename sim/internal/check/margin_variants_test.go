@@ -9,9 +9,9 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/aim"
 	"driftlock/sim/internal/check/coverage"
-	"driftlock/sim/internal/check/coverage/ledger"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/internal/tests/searchtest"
 	"driftlock/sim/simredis"
@@ -48,7 +48,7 @@ func TestFifthNameIsMeasured(t *testing.T) {
 	if o := searchtest.AimWhile(s, s.OwesMargin); o != nil {
 		t.Fatal(report.Of(o, "here", nil))
 	}
-	for _, e := range s.Coverage.Ledger.Where(func(e *ledger.Entry) bool { return e.Margin != nil }) {
+	for _, e := range s.Coverage.Ledger.Where(func(e *searchplan.Entry) bool { return e.Margin != nil }) {
 		if isThin := e.Margin.Is < second/2; isThin != (e.Margin.Work == "job-5") {
 			t.Errorf("the margin of %q is %v", e.Margin.Work, e.Margin.Is)
 		}
@@ -66,8 +66,8 @@ func TestVariantsBeyondTheCapAreCounted(t *testing.T) {
 	}))
 	s.Coverage.MinMargin = new(second / 2)
 	c := &s.Coverage
-	withMargin := c.Ledger.Where(func(e *ledger.Entry) bool { return e.Margin != nil && e.Renewal == "" })
-	hasLast := slices.ContainsFunc(withMargin, func(e *ledger.Entry) bool { return e.Name == fmt.Sprint("job-", count) })
+	withMargin := c.Ledger.Where(func(e *searchplan.Entry) bool { return e.Margin != nil && e.Renewal == "" })
+	hasLast := slices.ContainsFunc(withMargin, func(e *searchplan.Entry) bool { return e.Name == fmt.Sprint("job-", count) })
 	if counted := c.Ledger.CountedVariants(); counted != 3 || len(withMargin) != count-3 || !hasLast {
 		t.Errorf("%d are measured and %d counted; the one with another TTL is measured: %v", len(withMargin), counted, hasLast)
 	}

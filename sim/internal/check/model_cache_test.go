@@ -16,11 +16,11 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/check/coverage/ledger"
 	"driftlock/sim/internal/check/diagnosis"
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/space"
@@ -140,7 +140,9 @@ func TestUsersWaitForTheStart(t *testing.T) {
 	if !slices.Contains(struck, "GET") || slices.Contains(struck, "EXISTS") {
 		t.Errorf("the first faults have struck %v", struck)
 	}
-	isCapped := func(e *ledger.Entry) bool { return e.Reason == ledger.Capped && !strings.HasPrefix(e.Name, "EXISTS") }
+	isCapped := func(e *searchplan.Entry) bool {
+		return e.Reason == searchplan.Capped && !strings.HasPrefix(e.Name, "EXISTS")
+	}
 	if capped := s.Coverage.Ledger.Where(isCapped); len(capped) > 0 {
 		t.Errorf("the start has crowded out %s", capped[0].Name)
 	}

@@ -15,9 +15,9 @@ import (
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/check/coverage/ledger"
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/internal/tests/searchtest"
@@ -29,7 +29,7 @@ import (
 const beforeCalls = 30
 
 func isDrill(sc sim.Scenario) bool {
-	return strings.HasPrefix(sc.About, ledger.ServiceOutage) || strings.HasPrefix(sc.About, ledger.Deploy)
+	return strings.HasPrefix(sc.About, searchplan.ServiceOutage) || strings.HasPrefix(sc.About, searchplan.Deploy)
 }
 
 // spendsBudget refuses all requests once it has had more errors in a row than a fault at one call can cause.

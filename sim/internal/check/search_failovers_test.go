@@ -10,9 +10,9 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/check/coverage/ledger"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/internal/tests/searchtest"
 	"driftlock/sim/simredis"
@@ -70,7 +70,7 @@ func TestFailoverIsAimedAtEachWrite(t *testing.T) {
 			t.Fatal(report.Of(o, "here", nil))
 		}
 		var names []string
-		for _, e := range s.Coverage.Ledger.Where(func(e *ledger.Entry) bool { return e.Fault == fault.FailoverAfter && e.Struck > 0 }) {
+		for _, e := range s.Coverage.Ledger.Where(func(e *searchplan.Entry) bool { return e.Fault == fault.FailoverAfter && e.Struck > 0 }) {
 			names = append(names, strings.Fields(e.Name)[0])
 		}
 		slices.Sort(names)

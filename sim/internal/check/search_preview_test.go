@@ -8,8 +8,8 @@ import (
 
 	"driftlock/internal/job"
 	"driftlock/sim"
-	"driftlock/sim/internal/check/coverage/ledger"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/simtest"
 
@@ -91,7 +91,7 @@ func TestEasyBugComesBeforeTheMargins(t *testing.T) {
 	if early.foundIn != fmt.Sprint("in scenario ", early.early) {
 		t.Errorf("the bug was found %q, after %d early scenarios", early.foundIn, early.early)
 	}
-	if early.Coverage.Ledger.Least(ledger.Measured) != nil || late.early > 0 {
+	if early.Coverage.Ledger.Least(searchplan.Measured) != nil || late.early > 0 {
 		t.Errorf("the margin came first, or %d scenarios came before a demanded one", late.early)
 	}
 }

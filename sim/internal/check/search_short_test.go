@@ -9,8 +9,8 @@ import (
 	"driftlock/internal/job"
 	"driftlock/redlock"
 	"driftlock/sim"
-	"driftlock/sim/internal/check/coverage/ledger"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/space"
@@ -36,7 +36,7 @@ func searchShortly(t *testing.T, shard job.Shard, options ...sim.Option) *search
 	if w.foundIn != "" {
 		t.Fatal("a failure", w.foundIn)
 	}
-	if len(w.Coverage.Ledger.Where(func(e *ledger.Entry) bool { return e.Reason == ledger.BeyondSize })) == 0 {
+	if len(w.Coverage.Ledger.Where(func(e *searchplan.Entry) bool { return e.Reason == searchplan.BeyondSize })) == 0 {
 		t.Fatalf("the search has not reached its size:\n%s", summary(w.Search))
 	}
 	return w.Search
@@ -48,7 +48,7 @@ func TestShortSearchMeasuresTheMargin(t *testing.T) {
 		isMeasured := false
 		for _, shard := range shards {
 			s := searchShortly(t, shard)
-			isMeasured = isMeasured || s.Coverage.Ledger.Least(ledger.Measured) != nil
+			isMeasured = isMeasured || s.Coverage.Ledger.Least(searchplan.Measured) != nil
 			for _, w := range s.Coverage.Warnings() {
 				if w.Fails() {
 					t.Errorf("shard %v would fail: %s", shard, w.Text)
@@ -64,7 +64,7 @@ func TestShortSearchMeasuresTheMargin(t *testing.T) {
 func TestShortSearchOfASuiteLeavesTheMargin(t *testing.T) {
 	thorough(t)
 	s := searchShortly(t, job.Whole, world.WithRules(func(c *config.Config) { c.Suite.IsSet = true }))
-	if s.Coverage.Ledger.Least(ledger.Measured) != nil {
+	if s.Coverage.Ledger.Least(searchplan.Measured) != nil {
 		t.Errorf("each property of a suite would measure the margin again:\n%s", summary(s))
 	}
 }
@@ -75,7 +75,7 @@ func TestShortSearchGoesOnForWhatItHasNotSeen(t *testing.T) {
 	j := newJudge(t, loopingWorker, simtest.Sometimes("a rare event"))
 	w := &wholeSearch{Search: search.New(j, space.Space(sim.Service()), search.Config{Shard: job.Shard{Index: 1, Of: shards}, IsShort: true})}
 	w.run(t, search.Wish{IsFull: true, IsShort: true})
-	left := w.Coverage.Ledger.Where(func(e *ledger.Entry) bool { return e.Reason == ledger.BeyondSize })
+	left := w.Coverage.Ledger.Where(func(e *searchplan.Entry) bool { return e.Reason == searchplan.BeyondSize })
 	if len(left) > 0 || w.Coverage.Runs < 100/shards {
 		t.Errorf("the search has left out %d faults, and ended after %d random scenarios", len(left), w.Coverage.Runs)
 	}

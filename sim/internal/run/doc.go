@@ -2,7 +2,7 @@
 //
 //	world      the event loop, and the processes of the clients; start here
 //	coroutine  the default driver, which runs the code of those processes
-//	strike     injects the aimed faults
+//	inject     injects the aimed faults
 //	calllog    the stacks and lines of calls and strikes
 //	belief     which locks the processes believe that they hold
 //	runner     puts a world together, and starts its runs

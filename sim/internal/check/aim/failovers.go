@@ -5,7 +5,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
@@ -22,7 +22,7 @@ func (s *Strategy) mayLose(c *history.Call) bool {
 
 // failOver loses a write in three ways. A failover at once lets in a rival that asks at the same moment. One that comes
 // some round trips later also fools code that reads its write back. And a real failover ends the clients' connections.
-func (s *Strategy) failOver(e *ledger.Entry, t *plannedCall) ledger.Reason {
+func (s *Strategy) failOver(e *searchplan.Entry, t *plannedCall) searchplan.Reason {
 	soon := 16*target.Latency(&t.Scenario) + clock.Duration(10*time.Millisecond)
 	after := func(delay clock.Duration) variant {
 		return func(clock.Duration) (scenario.Scenario, bool) {
@@ -38,8 +38,8 @@ func (s *Strategy) failOver(e *ledger.Entry, t *plannedCall) ledger.Reason {
 	}
 	why := s.tryLengths(e, t, 0, after(0))
 	for _, later := range []variant{after(soon), withResets} {
-		if why == ledger.OK && !s.hasFailed() && s.tryLengths(e, t, 0, later) == ledger.OutOfTime {
-			return ledger.OutOfTime
+		if why == searchplan.OK && !s.hasFailed() && s.tryLengths(e, t, 0, later) == searchplan.OutOfTime {
+			return searchplan.OutOfTime
 		}
 	}
 	return why

@@ -3,7 +3,7 @@ package aim
 import (
 	"fmt"
 
-	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/outcome/target"
 )
 
@@ -28,12 +28,12 @@ func (s *Strategy) inEachShard(plan func()) {
 }
 
 // deal reports whether an entry belongs to this shard. Those of one priority cost about the same, so each is dealt apart.
-func (s *Strategy) deal(e *ledger.Entry, p priority) bool {
+func (s *Strategy) deal(e *searchplan.Entry, p priority) bool {
 	d := &s.dealer
 	if !d.isDealing {
 		return true
 	}
-	if e.Subject == ledger.Place { // each shard has surveyed them after other runs, so a cache of the code may have hidden some
+	if e.Subject == searchplan.Place { // each shard has surveyed them after other runs, so a cache of the code may have hidden some
 		return s.Shard.Of == 0 || target.Hash(e.Name)%s.Shard.Of == s.Shard.Index-1
 	}
 	turn := d.dealt[p] + uint64(p.tier) + uint64(p.rank)
@@ -43,7 +43,7 @@ func (s *Strategy) deal(e *ledger.Entry, p priority) bool {
 }
 
 // add adds an entry that needs no job. If all shards plan it, only the first keeps it.
-func (s *Strategy) add(e *ledger.Entry) *ledger.Entry {
+func (s *Strategy) add(e *searchplan.Entry) *searchplan.Entry {
 	if s.dealer.isDealing && s.Shard.Index > 1 {
 		return e
 	}

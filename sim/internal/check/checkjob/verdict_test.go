@@ -9,7 +9,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/job"
 	"driftlock/sim/internal/check/coverage"
-	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/scenario"
 )
@@ -116,9 +116,9 @@ func TestRecordKeepsBinaryKeys(t *testing.T) {
 }
 
 func TestDamagedLedgerIsRefused(t *testing.T) {
-	for want, entry := range map[string]*ledger.Entry{"is null": nil, "lacks its scenario": {Margin: new(ledger.Margin)}} {
+	for want, entry := range map[string]*searchplan.Entry{"is null": nil, "lacks its scenario": {Margin: new(searchplan.Margin)}} {
 		record := job.NewRecord[Plan, Result](Plan{Test: "TestX", Call: 1}, job.Whole)
-		record.Result.Coverage = &coverage.Coverage{Ledger: &ledger.Ledger{Entries: []*ledger.Entry{entry}}}
+		record.Result.Coverage = &coverage.Coverage{Ledger: &searchplan.Ledger{Entries: []*searchplan.Entry{entry}}}
 		file := filepath.Join(t.TempDir(), "record.jsonl")
 		if err := record.Save(file); err != nil {
 			t.Fatal(err)

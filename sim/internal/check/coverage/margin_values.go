@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/tune/grid"
 )
@@ -13,23 +13,23 @@ import (
 // valueOf returns the margin that the entries of one piece of work show. If they are incomplete, the least gap is still worth
 // knowing if it is negative, if it only differs from seed to seed, or if it includes all retries of the holder
 // or the wait of a rival.
-func (c *Coverage) valueOf(work string, l *ledger.Ledger) grid.Margin {
+func (c *Coverage) valueOf(work string, l *searchplan.Ledger) grid.Margin {
 	value := grid.Margin{Work: work}
 	isBounded := true
 	for _, e := range l.Unmeasured() {
 		if isBounded {
 			value.Reason = whyAndCure(e.Reason) + c.promisesCure(e)
 		}
-		bounded := []ledger.Reason{ledger.Varies, ledger.Retries, ledger.OnSchedule, ledger.Diverted}
+		bounded := []searchplan.Reason{searchplan.Varies, searchplan.Retries, searchplan.OnSchedule, searchplan.Diverted}
 		isBounded = isBounded && slices.Contains(bounded, e.Reason)
 	}
-	isByLuck := func(e *ledger.Entry) bool {
-		return e.Margin.IsByLuck() && e.Margin.Unfenced && e.Reason != ledger.Retries
+	isByLuck := func(e *searchplan.Entry) bool {
+		return e.Margin.IsByLuck() && e.Margin.Unfenced && e.Reason != searchplan.Retries
 	}
 	if isBounded && slices.ContainsFunc(l.Entries, isByLuck) {
-		value.Reason, isBounded = whyNoMargin[ledger.NoDeadline], false
+		value.Reason, isBounded = whyNoMargin[searchplan.NoDeadline], false
 	}
-	if m := l.Least(ledger.Measured, ledger.Skipped); m != nil && (isBounded || m.Rounded() < 0) {
+	if m := l.Least(searchplan.Measured, searchplan.Skipped); m != nil && (isBounded || m.Rounded() < 0) {
 		value.Value, value.Scenario = new(clock.Duration(m.Rounded())), new(m.In)
 		value.AtMost = value.Reason != ""
 	}
@@ -42,9 +42,9 @@ var ErrNoWork = errors.New("in runs without faults, " + unmarked)
 // Margins returns the drift margin of each piece of work in the ledger.
 func (c *Coverage) Margins() (margins []grid.Margin) {
 	work := c.workEntries()
-	for _, name := range distinct(work, func(e *ledger.Entry) string { return e.Name }) {
-		own := slices.DeleteFunc(slices.Clone(work), func(e *ledger.Entry) bool { return e.Name != name })
-		margins = append(margins, c.valueOf(name, &ledger.Ledger{Entries: own}))
+	for _, name := range distinct(work, func(e *searchplan.Entry) string { return e.Name }) {
+		own := slices.DeleteFunc(slices.Clone(work), func(e *searchplan.Entry) bool { return e.Name != name })
+		margins = append(margins, c.valueOf(name, &searchplan.Ledger{Entries: own}))
 	}
 	return margins
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/searchplan"
 )
 
 // This file keeps advice on the space and the workload from the user of a suite, who has neither: see config.Suite.
@@ -14,15 +14,15 @@ import (
 func (c *Coverage) outsideSuite(advice string) string { return prose.If(!c.IsInSuite, advice) }
 
 // whyUnmeasured returns a reason as the user of this test should read it.
-func (c *Coverage) whyUnmeasured(reason ledger.Reason) string {
+func (c *Coverage) whyUnmeasured(reason searchplan.Reason) string {
 	if c.IsInSuite {
 		return whyInSuite(reason)
 	}
 	return whyAndCure(reason)
 }
 
-func whyInSuite(reason ledger.Reason) string {
-	if reason == ledger.NoTrace {
+func whyInSuite(reason searchplan.Reason) string {
+	if reason == searchplan.NoTrace {
 		return "once the holder is cut off, nothing shows when it stops"
 	}
 	return whyNoMargin[reason]
@@ -43,7 +43,7 @@ func WithoutAdvice(text string) string {
 var ErrNoLease = errors.New("the drift margin was not measured: in runs without faults, no client gets a valid lease")
 
 // marginErrorOfSuite is MarginError for a margin that a suite has demanded in vain.
-func (c *Coverage) marginErrorOfSuite(m *ledger.Margin, isTooSmall bool, unmeasured []string) error {
+func (c *Coverage) marginErrorOfSuite(m *searchplan.Margin, isTooSmall bool, unmeasured []string) error {
 	switch {
 	case c.LeaseCure != "":
 		return errors.New(c.LeaseCure)

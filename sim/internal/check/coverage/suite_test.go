@@ -3,16 +3,16 @@ package coverage
 import (
 	"testing"
 
-	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/searchplan"
 )
 
 func TestSuiteGetsNoAdviceOnItsWorkload(t *testing.T) {
 	t.Parallel()
 	const crash = "c1 panics: no lease. Try again"
 	for text, want := range map[string]string{
-		whyAndCure(ledger.NotByClient): "only users do it, whose clocks are exact and who are never paused",
-		whyAndCure(ledger.NoTrace):     "once the holder is cut off, nothing shows when it stops",
-		crash:                          crash,
+		whyAndCure(searchplan.NotByClient): "only users do it, whose clocks are exact and who are never paused",
+		whyAndCure(searchplan.NoTrace):     "once the holder is cut off, nothing shows when it stops",
+		crash:                              crash,
 	} {
 		if got := WithoutAdvice(text); got != want {
 			t.Errorf("got %q, want %q", got, want)

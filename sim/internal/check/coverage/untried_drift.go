@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/run/fullmode"
 	"driftlock/sim/internal/run/rules"
 )
@@ -16,7 +16,7 @@ import (
 var driftAnalyzer = analyzer{warnings: (*Coverage).driftWarnings}
 
 // driftCaveat returns the sentences that follow a margin, or "".
-func (c *Coverage) driftCaveat(m *ledger.Margin) string {
+func (c *Coverage) driftCaveat(m *searchplan.Margin) string {
 	switch {
 	case m.UntriedDrift > 0:
 		return fmt.Sprintf(". But the holder's deadline did not follow its clock, because package time did not drift. That drift "+
@@ -29,14 +29,14 @@ func (c *Coverage) driftCaveat(m *ledger.Margin) string {
 
 // MayLoseToDrift reports whether some holder had a slow clock, and its deadline was not seen to follow that.
 func (c *Coverage) MayLoseToDrift() bool {
-	return slices.ContainsFunc(c.workEntries(), func(e *ledger.Entry) bool {
+	return slices.ContainsFunc(c.workEntries(), func(e *searchplan.Entry) bool {
 		m := e.Margin
 		return m != nil && !m.FollowsClock && rateOf(&m.In, m.In.Clients[m.Holder]).Cmp(clock.Rate{}) < 0
 	})
 }
 
 // afterDrift returns what arithmetic leaves of a margin if the holder's deadline follows its clock.
-func afterDrift(m *ledger.Margin) time.Duration {
+func afterDrift(m *searchplan.Margin) time.Duration {
 	left := *m
 	left.Is -= m.UntriedDrift
 	return left.Rounded()

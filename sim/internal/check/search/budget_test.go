@@ -9,9 +9,9 @@ import (
 
 	"driftlock/internal/job"
 	"driftlock/sim/internal/check/coverage"
-	"driftlock/sim/internal/check/coverage/ledger"
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/progress"
+	"driftlock/sim/internal/check/searchplan"
 )
 
 func TestAimingLeavesTimeForScenarios(t *testing.T) {
@@ -67,8 +67,8 @@ func TestWhatEndsASearch(t *testing.T) {
 
 func TestProgressNamesItsStage(t *testing.T) {
 	r := &phases{Search: new(Search), budget: Budget{least: 100, early: 20}}
-	r.Coverage = coverage.Coverage{Aimed: 20, Ledger: &ledger.Ledger{Entries: []*ledger.Entry{
-		{State: ledger.Tried}, {State: ledger.Skipped}, {}, {}, {Subject: ledger.Work, State: ledger.Measured}, {Subject: ledger.Work},
+	r.Coverage = coverage.Coverage{Aimed: 20, Ledger: &searchplan.Ledger{Entries: []*searchplan.Entry{
+		{State: searchplan.Tried}, {State: searchplan.Skipped}, {}, {}, {Subject: searchplan.Work, State: searchplan.Measured}, {Subject: searchplan.Work},
 	}}}
 	got := []progress.Stage{r.stage(), r.MarginStage()}
 	r.isPreviewing, r.previewed = true, 3

@@ -5,9 +5,9 @@ import (
 
 	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/check/coverage"
-	"driftlock/sim/internal/check/coverage/ledger"
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/tune/grid"
 )
@@ -33,7 +33,7 @@ func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
 	if len(margins) == 0 {
 		return nil, coverage.ErrNoWork
 	}
-	if least := s.Coverage.Ledger.Least(ledger.Measured, ledger.Skipped); failure != nil && (least == nil || least.Is >= 0) {
+	if least := s.Coverage.Ledger.Least(searchplan.Measured, searchplan.Skipped); failure != nil && (least == nil || least.Is >= 0) {
 		reason := "the code has failed for another reason than drift" +
 			prose.If(!isInSuite, ", so run simtest.Check for a report") + ": " +
 			report.Title(failure, "in the measurement")
@@ -46,7 +46,7 @@ func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
 
 // Remeasure measures the margins of the same code and inputs in some space, with a search of its own. It returns nil if
 // that space has no margins, or if a failure has ended the measurement.
-func (s *Search) Remeasure(j judge.Judge, how judge.How, sp space.Space, goOn func() bool) *ledger.Ledger {
+func (s *Search) Remeasure(j judge.Judge, how judge.How, sp space.Space, goOn func() bool) *searchplan.Ledger {
 	var c Config
 	if s.aimed != nil { // the report of a saved failure must not depend on the seed
 		c = Config{Seed: s.config.Seed, Sequences: s.config.Sequences}

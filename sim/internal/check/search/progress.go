@@ -3,8 +3,8 @@ package search
 import (
 	"fmt"
 
-	"driftlock/sim/internal/check/coverage/ledger"
 	"driftlock/sim/internal/check/progress"
+	"driftlock/sim/internal/check/searchplan"
 )
 
 // stage says how far the search is.
@@ -31,7 +31,7 @@ func (r *phases) usualStage() progress.Stage {
 	case r.aimed != nil && r.aimed.IsMeasuring():
 		return r.MarginStage()
 	}
-	return r.stageOf("aimed faults", func(e *ledger.Entry) bool { return !isAboutMargin(e) })
+	return r.stageOf("aimed faults", func(e *searchplan.Entry) bool { return !isAboutMargin(e) })
 }
 
 // randomStage extrapolates from the runs so far, and from what the budget has left.
@@ -46,13 +46,13 @@ func (r *phases) randomStage() progress.Stage {
 // MarginStage says how far a measurement of the margins is.
 func (s *Search) MarginStage() progress.Stage { return s.stageOf("drift margins", isAboutMargin) }
 
-func isAboutMargin(e *ledger.Entry) bool {
-	return e.Subject == ledger.Work || e.Fault == ledger.Refutation
+func isAboutMargin(e *searchplan.Entry) bool {
+	return e.Subject == searchplan.Work || e.Fault == searchplan.Refutation
 }
 
 // stageOf counts the entries of the ledger that belong to a stage.
-func (s *Search) stageOf(name string, belongs func(*ledger.Entry) bool) progress.Stage {
-	own := ledger.Ledger{Entries: s.Coverage.Ledger.Where(belongs)}
+func (s *Search) stageOf(name string, belongs func(*searchplan.Entry) bool) progress.Stage {
+	own := searchplan.Ledger{Entries: s.Coverage.Ledger.Where(belongs)}
 	done, all := own.Progress()
 	if all == 0 {
 		return progress.Stage{Text: "it runs the code without faults, to find its calls"}

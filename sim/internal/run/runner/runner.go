@@ -4,7 +4,7 @@ package runner
 import (
 	"driftlock/sim/internal/run/coroutine"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/internal/run/strike"
+	"driftlock/sim/internal/run/inject"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/scenario"
 )
@@ -12,7 +12,7 @@ import (
 // New returns a Runner whose code runs on coroutines, unless an option names another driver. Close it when you don't need
 // it any more.
 func New(opts ...world.Option) *world.Runner {
-	return world.NewRunner(coroutine.NewDriver, strike.New, opts...)
+	return world.NewRunner(coroutine.NewDriver, inject.New, opts...)
 }
 
 // Run runs one scenario. See [world.Runner.Run].

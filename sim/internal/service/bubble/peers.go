@@ -11,8 +11,8 @@ import (
 
 	"driftlock/sim/internal/run/callinfo"
 	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/inject"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/run/strike"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/scheduler"
 	"driftlock/sim/internal/service/tcp"
@@ -109,7 +109,7 @@ func (s *socket) request(ctx context.Context, call history.Call, goroutine strin
 	if caller, ok := scheduler.CurrentProcess().(process); ok && caller.client == k.Client && caller.p != nil {
 		from = caller.p
 	}
-	answered = strike.Of(s.d.w).Request(from, k.Other, call, s.disturb)
+	answered = inject.Of(s.d.w).Request(from, k.Other, call, s.disturb)
 	s.calledAs = len(s.d.w.History.Calls)
 	s.silence = cmp.Or(s.silence, s.d.w.Rules().Notes.ClaimSilence())
 	r := &request{From: from, Goroutine: goroutine, Step: s.d.w.History.Len() + 1, Call: s.calledAs - 1, For: s.d.Serving(ctx)}

@@ -17,8 +17,8 @@ import (
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/endpoint"
 	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/run/inject"
 	"driftlock/sim/internal/run/notes"
-	"driftlock/sim/internal/run/strike"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/service/serving"
 	"driftlock/sim/internal/service/tcp"
@@ -178,7 +178,7 @@ func (c *conn) Write(b []byte) (int, error) {
 	}
 	var silence *notes.Silence
 	if n > 0 && !m.Setup && c.open() {
-		onReply = strike.Of(c.d.w).Aim(c.p, c.at, m.Calls...)
+		onReply = inject.Of(c.d.w).Aim(c.p, c.at, m.Calls...)
 		silence = c.d.w.Rules().Notes.ClaimSilence()
 	}
 	c.mu.Lock()

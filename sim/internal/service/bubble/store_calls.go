@@ -12,7 +12,7 @@ import (
 	"driftlock/sim/internal/run/callinfo"
 	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/internal/run/strike"
+	"driftlock/sim/internal/run/inject"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/scenario"
 )
@@ -132,7 +132,7 @@ func (p process) Commits(client fmt.Stringer) <-chan struct{} {
 		return nil
 	}
 	n := s.calls.open[0].n
-	delay := strike.Of(p.d.w).DelayCommit(s.p, n)
+	delay := inject.Of(p.d.w).DelayCommit(s.p, n)
 	if delay == 0 {
 		return nil
 	}

@@ -15,7 +15,7 @@ import (
 	"driftlock/internal/testkit/machines"
 	"driftlock/internal/testkit/recorded"
 	"driftlock/sim"
-	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/simtest"
 )
 
@@ -108,12 +108,12 @@ var places = regexp.MustCompile(`([^\s(]*/)?(\w+\.go):\d+`)
 func withoutLines(text string) string { return places.ReplaceAllString(text, "$2") }
 
 // ledgerText has a line for each entry about work, and one for all faults at each other target.
-func ledgerText(l *ledger.Ledger) string {
+func ledgerText(l *searchplan.Ledger) string {
 	var lines []string
 	faults := map[string][]string{}
-	for _, e := range l.Where(func(*ledger.Entry) bool { return true }) {
+	for _, e := range l.Where(func(*searchplan.Entry) bool { return true }) {
 		name := withoutLines(strings.TrimSpace(e.Name + " " + e.Renewal))
-		if e.Subject == ledger.Work {
+		if e.Subject == searchplan.Work {
 			lines = append(lines, fmt.Sprintf("work %s: %s\n", name, ending(e)))
 		} else {
 			faults[name] = append(faults[name], e.Fault+"="+ending(e))
@@ -126,9 +126,9 @@ func ledgerText(l *ledger.Ledger) string {
 }
 
 // ending says how an entry has ended. A reason has the number that it has in a record.
-func ending(e *ledger.Entry) string {
+func ending(e *searchplan.Entry) string {
 	text := []string{"pending", "tried", "measured", "skipped", "counted"}[e.State]
-	if e.Reason != ledger.OK {
+	if e.Reason != searchplan.OK {
 		text += fmt.Sprintf("(%d)", e.Reason)
 	}
 	if e.Margin != nil {

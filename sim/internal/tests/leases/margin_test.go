@@ -14,10 +14,10 @@ import (
 	"driftlock/internal/testkit/testservers"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/coverage"
-	"driftlock/sim/internal/check/coverage/ledger"
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/space"
@@ -161,7 +161,7 @@ func (pr program) workload(at place) sim.Workload {
 }
 
 // measure returns the ledger of the margin's search, and its failure, if any.
-func measure(t *testing.T, pr program, at place, options []sim.Option) (*ledger.Ledger, *outcome.Outcome) {
+func measure(t *testing.T, pr program, at place, options []sim.Option) (*searchplan.Ledger, *outcome.Outcome) {
 	// Some leases lack a margin. And a write is blamed on any section that its client is in, also one of another lease.
 	options = append(options, simtest.Accept("two-holders"), simtest.Accept("lost-update"), simtest.Accept("stale-write"))
 	options = append(options, pr.Form.options()...)
@@ -256,20 +256,20 @@ func TestLeaseThatIsNearlyOver(t *testing.T) {
 }
 
 // compare holds the margin of each lease against the arithmetic. Exactly the exceptions must be without one.
-func compare(t *testing.T, pr program, at place, all *ledger.Ledger) {
+func compare(t *testing.T, pr program, at place, all *searchplan.Ledger) {
 	drift := float64(pr.Drift/clock.PPM) / 1e6
 	for _, l := range pr.Leases {
-		own := ledger.Ledger{Entries: all.Where(func(e *ledger.Entry) bool { return e.Name == l.Name })}
-		got, want := own.Least(ledger.Measured), l.margin(1-drift, 1+drift, at.waits)
-		name, reason := t.Name()+" "+l.Name, ledger.OK
+		own := searchplan.Ledger{Entries: all.Where(func(e *searchplan.Entry) bool { return e.Name == l.Name })}
+		got, want := own.Least(searchplan.Measured), l.margin(1-drift, 1+drift, at.waits)
+		name, reason := t.Name()+" "+l.Name, searchplan.OK
 		if unmeasured := own.Unmeasured(); len(unmeasured) > 0 {
 			reason = unmeasured[0].Reason
 		}
 		switch {
 		case reason != exceptions[name]:
 			shown := coverage.Coverage{Ledger: &own}
-			t.Errorf("%q has ledger.Reason %d, and the exceptions say %d: %v\nof %+v", name, reason, exceptions[name], shown.Margins(), pr)
-		case reason != ledger.OK:
+			t.Errorf("%q has searchplan.Reason %d, and the exceptions say %d: %v\nof %+v", name, reason, exceptions[name], shown.Margins(), pr)
+		case reason != searchplan.OK:
 		case got == nil:
 			t.Errorf("%s is not in the ledger\nof %+v", l.Name, pr)
 		case (got.Rounded() - tooLarge[name] - want).Abs() > tolerance:

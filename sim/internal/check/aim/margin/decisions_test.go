@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/scenario"
 )
 
@@ -52,32 +52,32 @@ func TestWhichPanicOfAMeasurementCounts(t *testing.T) {
 }
 
 func TestWhatEstimatesShow(t *testing.T) {
-	found := func(seed uint64, is clock.Duration, why ledger.Reason) estimate {
-		return estimate{seed: seed, margin: &ledger.Margin{Is: is, Lease: 10 * sec}, skipReason: why, alone: true}
+	found := func(seed uint64, is clock.Duration, why searchplan.Reason) estimate {
+		return estimate{seed: seed, margin: &searchplan.Margin{Is: is, Lease: 10 * sec}, skipReason: why, alone: true}
 	}
 	ofPeer := func(f estimate, bare bool) estimate {
 		f.alone, f.bareMajority, f.hasStandIn = false, bare, !bare
 		return f
 	}
-	first, second := found(1, 90*ms, ledger.OK), found(2, 91*ms, ledger.OK)
+	first, second := found(1, 90*ms, searchplan.OK), found(2, 91*ms, searchplan.OK)
 	for _, c := range []struct {
 		name      string
 		estimates []estimate
-		want      ledger.Reason
+		want      searchplan.Reason
 	}{
-		{"none", nil, ledger.NoCalmWork},
-		{"two seeds agree", []estimate{second, first}, ledger.OK},
-		{"one seed twice", []estimate{first, first}, ledger.Varies},
-		{"the least is seen once", []estimate{first, second, found(3, 50*ms, ledger.OK)}, ledger.Varies},
-		{"a larger one is seen once", []estimate{first, second, found(3, sec, ledger.OK)}, ledger.OK},
-		{"one seed has no deadline", []estimate{first, second, found(3, sec, ledger.NoDeadline)}, ledger.NoDeadline},
-		{"the work ends early in the same lease", []estimate{first, second, found(3, sec, ledger.EndsEarly)}, ledger.OK},
-		{"a peer could stand in", []estimate{ofPeer(first, false), ofPeer(second, false)}, ledger.Missed},
-		{"a bare majority settles that", []estimate{ofPeer(first, true), ofPeer(second, false)}, ledger.OK},
+		{"none", nil, searchplan.NoCalmWork},
+		{"two seeds agree", []estimate{second, first}, searchplan.OK},
+		{"one seed twice", []estimate{first, first}, searchplan.Varies},
+		{"the least is seen once", []estimate{first, second, found(3, 50*ms, searchplan.OK)}, searchplan.Varies},
+		{"a larger one is seen once", []estimate{first, second, found(3, sec, searchplan.OK)}, searchplan.OK},
+		{"one seed has no deadline", []estimate{first, second, found(3, sec, searchplan.NoDeadline)}, searchplan.NoDeadline},
+		{"the work ends early in the same lease", []estimate{first, second, found(3, sec, searchplan.EndsEarly)}, searchplan.OK},
+		{"a peer could stand in", []estimate{ofPeer(first, false), ofPeer(second, false)}, searchplan.Missed},
+		{"a bare majority settles that", []estimate{ofPeer(first, true), ofPeer(second, false)}, searchplan.OK},
 	} {
-		one := &requestEstimates{Entry: new(ledger.Entry), estimates: c.estimates}
+		one := &requestEstimates{Entry: new(searchplan.Entry), estimates: c.estimates}
 		conclude([]*requestEstimates{one}, false)
-		if one.Reason != c.want || c.want == ledger.OK && one.Margin.Is != 90*ms {
+		if one.Reason != c.want || c.want == searchplan.OK && one.Margin.Is != 90*ms {
 			t.Errorf("%s: got %+v", c.name, one.Entry)
 		}
 	}
@@ -86,7 +86,7 @@ func TestWhatEstimatesShow(t *testing.T) {
 // A rival with a random backoff may be late in one seed, and the margin with a bare majority then looks too large.
 func TestBareMajorityIsTriedUntilTwoSeedsAgree(t *testing.T) {
 	found := func(seed uint64, is clock.Duration, bare bool) estimate {
-		return estimate{seed: seed, margin: &ledger.Margin{Is: is}, bareMajority: bare, hasSpareVoters: !bare}
+		return estimate{seed: seed, margin: &searchplan.Margin{Is: is}, bareMajority: bare, hasSpareVoters: !bare}
 	}
 	one := &requestEstimates{estimates: []estimate{found(1, 90*ms, false), found(1, 500*ms, true)}}
 	if !one.wants(true) {

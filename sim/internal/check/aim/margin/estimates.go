@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/outcome/target"
 )
 
@@ -12,7 +12,7 @@ import (
 
 // The requestEstimates are the estimates after one request: the grant, or one distinct renewal. Each has an entry in the ledger.
 type requestEstimates struct {
-	*ledger.Entry
+	*searchplan.Entry
 	renewal   target.CallID
 	estimates []estimate
 
@@ -21,9 +21,9 @@ type requestEstimates struct {
 
 // An estimate is the margin that one cut point has shown with one seed, or the reason why it has shown none.
 type estimate struct {
-	margin     *ledger.Margin // with a reason, it is too large or nil
-	result     *cutResult     // with the trial in which the holder of that margin has worked the latest
-	skipReason ledger.Reason
+	margin     *searchplan.Margin // with a reason, it is too large or nil
+	result     *cutResult         // with the trial in which the holder of that margin has worked the latest
+	skipReason searchplan.Reason
 	works      clock.Duration // for how long after the cut a holder works without a delay
 
 	ttl                 clock.Duration // of the last key that the holder has set as a lock before the cut point, or 0
@@ -43,7 +43,7 @@ type estimate struct {
 // near reports whether two times are the same, but for the precision and a server's rounding.
 func near(a, b clock.Duration) bool { return max(a-b, b-a) <= 6*precision }
 
-func (f estimate) hasMargin() bool { return f.margin != nil && f.skipReason == ledger.OK }
+func (f estimate) hasMargin() bool { return f.margin != nil && f.skipReason == searchplan.OK }
 
 func (f estimate) isNegative() bool { return f.margin != nil && f.margin.Is < 0 }
 
@@ -126,7 +126,7 @@ func (t *requestEstimates) isConfirmed() bool {
 	least := t.least()
 	return t.followsTTL() || slices.ContainsFunc(t.estimates, func(f estimate) bool {
 		if least.margin == nil {
-			isKeptOut := least.skipReason == ledger.NoRivalGetsIn || least.skipReason == ledger.NeverExpires
+			isKeptOut := least.skipReason == searchplan.NoRivalGetsIn || least.skipReason == searchplan.NeverExpires
 			return !isKeptOut || least.alone || f.seed != least.seed
 		}
 		return f.margin != nil && near(f.margin.Is, least.margin.Is) && f.seed != least.seed
@@ -155,8 +155,8 @@ func (t *requestEstimates) isIdle() bool {
 }
 
 // shown returns the margin, if it was shown.
-func (t *requestEstimates) shown() *ledger.Margin {
-	if len(t.estimates) == 0 || t.least().skipReason != ledger.OK || !t.isConfirmed() {
+func (t *requestEstimates) shown() *searchplan.Margin {
+	if len(t.estimates) == 0 || t.least().skipReason != searchplan.OK || !t.isConfirmed() {
 		return nil
 	}
 	return t.least().margin
@@ -164,7 +164,7 @@ func (t *requestEstimates) shown() *ledger.Margin {
 
 // seen returns the least margin that an estimate has shown, whether or not another seed has confirmed it. With a drawn TTL, it
 // returns the margins of all estimates, since each has another lease.
-func (t *requestEstimates) seen() (margins []*ledger.Margin) {
+func (t *requestEstimates) seen() (margins []*searchplan.Margin) {
 	for _, f := range t.estimates {
 		if f.hasMargin() && (t.hasExtremeTTLs || f.margin == t.least().margin) {
 			margins = append(margins, f.margin)
@@ -175,17 +175,17 @@ func (t *requestEstimates) seen() (margins []*ledger.Margin) {
 
 // isHarmless reports whether an estimate leaves no doubt about the margins that were shown. No work rests on a cut point
 // without a trace. A renewal whose deadline the work does not reach counts if it gives the same lease or margin as another.
-func (f estimate) isHarmless(shown []*ledger.Margin) bool {
-	isLike := func(other *ledger.Margin) bool {
+func (f estimate) isHarmless(shown []*searchplan.Margin) bool {
+	isLike := func(other *searchplan.Margin) bool {
 		return near(f.margin.Lease, other.Lease) && f.margin.Is >= other.Is || near(f.margin.Is, other.Is)
 	}
 	switch f.skipReason {
-	case ledger.NoTrace:
+	case searchplan.NoTrace:
 		return len(shown) > 0
-	case ledger.EndsEarly:
+	case searchplan.EndsEarly:
 		return slices.ContainsFunc(shown, isLike)
 	}
-	return f.skipReason == ledger.OK
+	return f.skipReason == searchplan.OK
 }
 
 // hasHiddenHolder reports whether each margin of some client includes a rival's wait for its schedule. The true margin of
@@ -201,9 +201,9 @@ func (t *requestEstimates) hasHiddenHolder() bool {
 }
 
 // skipReason returns why the entry is not measured, or OK. Among peers, a seed may show nothing by chance.
-func (t *requestEstimates) skipReason(shown []*ledger.Margin) ledger.Reason {
+func (t *requestEstimates) skipReason(shown []*searchplan.Margin) searchplan.Reason {
 	if len(t.estimates) == 0 {
-		return ledger.NoCalmWork
+		return searchplan.NoCalmWork
 	}
 	least, hasBare := t.least(), t.hasBareMajority()
 	for _, f := range slices.Concat([]estimate{least}, t.estimates) {
@@ -217,18 +217,18 @@ func (t *requestEstimates) skipReason(shown []*ledger.Margin) ledger.Reason {
 	}
 	switch {
 	case least.rivalWaits || t.hasHiddenHolder():
-		return ledger.OnSchedule
-	case least.skipReason == ledger.OK && !t.isConfirmed():
-		return ledger.Varies
+		return searchplan.OnSchedule
+	case least.skipReason == searchplan.OK && !t.isConfirmed():
+		return searchplan.Varies
 	case least.margin != nil && least.hasStandIn && !hasBare:
-		return ledger.Missed
+		return searchplan.Missed
 	}
-	return ledger.OK
+	return searchplan.OK
 }
 
 // conclude ends the entries of a measurement.
 func conclude(entries []*requestEstimates, isLate bool) {
-	var shown []*ledger.Margin
+	var shown []*searchplan.Margin
 	for _, t := range entries {
 		shown = append(shown, t.seen()...)
 	}
@@ -241,12 +241,12 @@ func conclude(entries []*requestEstimates, isLate bool) {
 		}
 		why := t.skipReason(shown)
 		if isLate {
-			why = ledger.OutOfTime
+			why = searchplan.OutOfTime
 		}
-		if why == ledger.OK {
-			t.State, t.Margin = ledger.Measured, t.shown()
-			if t.least().skipReason == ledger.EndsEarly { // the other margins stand, but a pass says what they leave out
-				t.Reason = ledger.EndsEarly
+		if why == searchplan.OK {
+			t.State, t.Margin = searchplan.Measured, t.shown()
+			if t.least().skipReason == searchplan.EndsEarly { // the other margins stand, but a pass says what they leave out
+				t.Reason = searchplan.EndsEarly
 			}
 			continue
 		}

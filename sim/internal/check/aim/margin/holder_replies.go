@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/outcome/target"
 )
 
@@ -26,7 +26,7 @@ func (e *cutSearch) delayReplies(exit *holderExit, undelayed trialResult) {
 	harmless, moved, rounds, isRenewed := map[target.CallID]int{}, map[target.CallID]int{}, 0, false
 	for _, group := range e.groups() {
 		last := group[len(group)-1]
-		if exit.skipReason != ledger.OK {
+		if exit.skipReason != searchplan.OK {
 			return
 		}
 		if harmless[last.id] >= alike {
@@ -37,7 +37,7 @@ func (e *cutSearch) delayReplies(exit *holderExit, undelayed trialResult) {
 			rounds++
 		}
 		if rounds > further {
-			exit.skipReason = ledger.Capped
+			exit.skipReason = searchplan.Capped
 			return
 		}
 
@@ -54,9 +54,9 @@ func (e *cutSearch) delayReplies(exit *holderExit, undelayed trialResult) {
 		exit.byLateReplies += exit.holderExits() - before
 
 		// In a loop of 40 requests that each move the exit, a bisection for each would cost too much.
-		if exit.skipReason == ledger.OK && moved[last.id] > manyReplies {
+		if exit.skipReason == searchplan.OK && moved[last.id] > manyReplies {
 			if !e.delayAllReplies(exit, undelayed, e.startOfLoop(last)) {
-				exit.skipReason = ledger.NoDeadline
+				exit.skipReason = searchplan.NoDeadline
 			}
 			return
 		}
@@ -74,7 +74,7 @@ func (e *cutSearch) delayGroup(exit *holderExit, group []request) (precedesLease
 	delay, last := e.lateReply(group), group[len(group)-1]
 	switch e.tryDelay(exit, delay, e.smallDelay()) {
 	case unknown:
-		exit.skipReason = ledger.Missed
+		exit.skipReason = searchplan.Missed
 	case movesLease:
 		if !delay.movesCut {
 			return true
@@ -171,7 +171,7 @@ func (e *cutSearch) tryDelay(exit *holderExit, delay holderDelay, short clock.Du
 	}
 	result, outlasted := try("see whether the holder tolerates any such delay", longest)
 	if worksPastLease := delay.movesCut || result.holderExits() >= e.horizon(); outlasted == takesMargin && worksPastLease {
-		exit.skipReason = ledger.NoDeadline
+		exit.skipReason = searchplan.NoDeadline
 		return takesMargin
 	}
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/event"
 )
@@ -14,7 +14,7 @@ import (
 // releaseLate makes each of the first distinct requests late that a holder sends after the loss of its lease. A release may
 // follow the retries of a renewal. It arrives when the holder has got the lease again, and a rival is there. A holder that
 // sends none has passed.
-func (r *cutResult) releaseLate() (_ ledger.Reason, more []FollowUp) {
+func (r *cutResult) releaseLate() (_ searchplan.Reason, more []FollowUp) {
 	const most = 8 // requests. Each costs a long run, and a time budget tries the others
 	lost := r.entry.leftAt
 	long := r.settings.Lengthen(r.sc, lost+(target.OutlastingTTLs+1)*r.scale)
@@ -26,14 +26,14 @@ func (r *cutResult) releaseLate() (_ ledger.Reason, more []FollowUp) {
 	}
 	targets := run.DistinctRequests(r.holder, lost)
 	if len(targets) == 0 {
-		return ledger.OK, nil
+		return searchplan.OK, nil
 	}
-	strike := func(t target.Target) ledger.Reason {
+	strike := func(t target.Target) searchplan.Reason {
 		return r.testbed.Once(r.WithAimed(sc, &t, fault.LateRequest, target.OutlastingTTLs*r.scale))
 	}
 	for i, t := range targets[1:] {
-		e := &ledger.Entry{Subject: ledger.Machine, Name: r.sc.Clients[r.holder].Name, Fault: ledger.LateRelease}
-		strikeLater := func() (ledger.Reason, []FollowUp) { return strike(t), nil }
+		e := &searchplan.Entry{Subject: searchplan.Machine, Name: r.sc.Clients[r.holder].Name, Fault: searchplan.LateRelease}
+		strikeLater := func() (searchplan.Reason, []FollowUp) { return strike(t), nil }
 		more = append(more, FollowUp{Entry: e, Run: strikeLater, IsBeyondCap: i+1 >= most})
 	}
 	return strike(targets[0]), more
@@ -41,13 +41,13 @@ func (r *cutResult) releaseLate() (_ ledger.Reason, more []FollowUp) {
 
 // releaseInsideNextWork delays the first request after the holder's work, which is its release, until the lease has expired and
 // the holder works again. A rival asks right then. Short work is not hit by a delay of any fixed length.
-func (r *cutResult) releaseInsideNextWork() ledger.Reason {
+func (r *cutResult) releaseInsideNextWork() searchplan.Reason {
 	if len(r.workEnds) == 0 {
-		return ledger.OK
+		return searchplan.OK
 	}
 	i := slices.IndexFunc(r.requests, func(q request) bool { return q.SentAt() >= r.workEnds[0] && !event.IsPing(&q.Call) })
 	if i < 0 {
-		return ledger.OK
+		return searchplan.OK
 	}
 	release, longest := &r.requests[i].Target, target.OutlastingTTLs*r.scale
 	long := r.settings.Lengthen(r.sc, release.SentAt()+longest+r.scale).Clone()
@@ -60,7 +60,7 @@ func (r *cutResult) releaseInsideNextWork() ledger.Reason {
 	const nobody = -1 // so that each client counts as a rival
 	next := r.work.timesIn(run.History, nobody, release.SentAt()+1, release.SentAt()+longest).rivalEnters
 	if next == never {
-		return ledger.OK
+		return searchplan.OK
 	}
 	lag := max(0, r.entry.unpaused.rivalEnters-r.entry.unpaused.rival.starts[0])
 	arrives := next + r.connectTime()

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/outcome/target"
 )
 
@@ -106,7 +106,7 @@ func (m *measurement) measureBaseline(b *baseline, wanted func(*requestEstimates
 	m.show(func(o Observer) { o.seeBaseline(b) })
 	grant, ok := b.grant()
 	if !ok {
-		f := estimate{skipReason: ledger.NoRequest, seed: m.spec.seed, alone: b.alone}
+		f := estimate{skipReason: searchplan.NoRequest, seed: m.spec.seed, alone: b.alone}
 		m.byRequest[0].estimates = append(m.byRequest[0].estimates, f)
 		return
 	}
@@ -165,12 +165,12 @@ func (m *measurement) estimatesOf(id target.CallID) *requestEstimates {
 	i := slices.IndexFunc(m.byRequest, func(t *requestEstimates) bool { return t.renewal == id })
 	if i < 0 {
 		i = len(m.byRequest)
-		e := &ledger.Entry{Subject: ledger.Work, Name: m.Work.Name, Renewal: id.String()}
+		e := &searchplan.Entry{Subject: searchplan.Work, Name: m.Work.Name, Renewal: id.String()}
 		m.byRequest = append(m.byRequest, &requestEstimates{Entry: e, renewal: id})
 	}
 	busy := slices.DeleteFunc(slices.Clone(m.byRequest[:i]), (*requestEstimates).isIdle)
-	if len(busy) > ledger.MaxRenewals || i > maxRequests {
-		m.byRequest[i].estimates = []estimate{{skipReason: ledger.Capped, alone: true}}
+	if len(busy) > searchplan.MaxRenewals || i > maxRequests {
+		m.byRequest[i].estimates = []estimate{{skipReason: searchplan.Capped, alone: true}}
 		return nil
 	}
 	return m.byRequest[i]

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/space"
 )
@@ -15,18 +15,18 @@ func TestHeartbeatToAListIsNoRenewal(t *testing.T) {
 	for name, c := range map[string]struct {
 		holder baseline
 		margin clock.Duration
-		want   ledger.Reason
+		want   searchplan.Reason
 	}{
-		"another request renews the key": {baseline{renewedAt: []clock.Duration{3 * sec}}, sec, ledger.NoTrace},
-		"this request renews it":         {baseline{renewedAt: []clock.Duration{3 * sec, meanwhile}}, sec, ledger.EndsEarly},
-		"this request sets a key":        {baseline{renewedAt: []clock.Duration{3 * sec}, keys: []lockKey{{meanwhile, sec}}}, sec, ledger.EndsEarly},
-		"the lease may be elsewhere":     {baseline{}, sec, ledger.EndsEarly},
-		"the margin is negative":         {baseline{renewedAt: []clock.Duration{3 * sec}}, -sec, ledger.EndsEarly},
+		"another request renews the key": {baseline{renewedAt: []clock.Duration{3 * sec}}, sec, searchplan.NoTrace},
+		"this request renews it":         {baseline{renewedAt: []clock.Duration{3 * sec, meanwhile}}, sec, searchplan.EndsEarly},
+		"this request sets a key":        {baseline{renewedAt: []clock.Duration{3 * sec}, keys: []lockKey{{meanwhile, sec}}}, sec, searchplan.EndsEarly},
+		"the lease may be elsewhere":     {baseline{}, sec, searchplan.EndsEarly},
+		"the margin is negative":         {baseline{renewedAt: []clock.Duration{3 * sec}}, -sec, searchplan.EndsEarly},
 	} {
 		request := cutPoint{renewal: target.CallID{Name: "ZADD"}, firstSent: 5 * sec, lastAnswered: 5*sec + 2*ms}
 		settings := space.Settings{LongestPause: 100 * sec}
 		r := cutResult{cutSearch: &cutSearch{env: &env{settings: settings}, baseline: &c.holder, cutPoint: request, scale: 10 * sec}}
-		if got := r.skipReason(&ledger.Margin{Is: c.margin}); got != c.want {
+		if got := r.skipReason(&searchplan.Margin{Is: c.margin}); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}

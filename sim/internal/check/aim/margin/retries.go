@@ -3,7 +3,7 @@ package margin
 import (
 	"slices"
 
-	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/outcome/target"
 )
 
@@ -13,7 +13,7 @@ import (
 // delayRetries delays the replies to the retries of the request that the last delay of a trial strikes.
 func (e *cutSearch) delayRetries(best *holderExit, q request) {
 	const most = 4 // retries. Each costs a bisection, and with more the holder counts as having no deadline
-	for n := 0; best.skipReason == ledger.OK; n++ {
+	for n := 0; best.skipReason == searchplan.OK; n++ {
 		retried, again, ok := e.retry(*best, q)
 		if !ok {
 			return
@@ -21,7 +21,7 @@ func (e *cutSearch) delayRetries(best *holderExit, q request) {
 		// Once the cut has moved, the retry has no time in the baseline.
 		isMoved := slices.ContainsFunc(best.delays, func(h holderDelay) bool { return h.movesCut })
 		if n == most || isMoved {
-			best.skipReason = ledger.NoDeadline
+			best.skipReason = searchplan.NoDeadline
 			return
 		}
 		was := best.holderExits()
@@ -29,7 +29,7 @@ func (e *cutSearch) delayRetries(best *holderExit, q request) {
 		best.trialResult, best.isRetried = retried, true
 		late := holderDelay{kind: lateReply, calls: []target.Target{again.Target}, at: again.answered}
 		if e.tryDelay(best, late, e.smallDelay()) != takesMargin {
-			best.skipReason = ledger.NoDeadline
+			best.skipReason = searchplan.NoDeadline
 		}
 		best.byLateReplies += best.holderExits() - was
 		q = again

@@ -6,7 +6,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/scenario"
 )
 
@@ -190,7 +190,7 @@ func (r *rivalEntry) wait() clock.Duration {
 }
 
 // noteWait writes the rival's wait into a margin, unless it is too short to tell from the time that a grant takes.
-func (r *cutResult) noteWait(m *ledger.Margin) {
+func (r *cutResult) noteWait(m *searchplan.Margin) {
 	m.RivalWait, m.MayWaitLess = 0, false
 	if wait := r.entry.wait(); wait > r.grantTime() {
 		m.RivalWait, m.MayWaitLess = wait, !r.entry.isWaitTried

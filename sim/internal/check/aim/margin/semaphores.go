@@ -2,7 +2,7 @@ package margin
 
 import (
 	"driftlock/clock"
-	"driftlock/sim/internal/check/coverage/ledger"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/scenario"
 )
 
@@ -12,25 +12,25 @@ import (
 // It cuts a holder off, and delays the reply to its grant for as long as the holder tolerates. Then it starts all other
 // clients so that they enter just before that holder leaves. If its slot has expired by then, they fill all slots, and the
 // run violates an invariant.
-func FillSlots(testbed Testbed, c Config) ledger.Reason {
+func FillSlots(testbed Testbed, c Config) searchplan.Reason {
 	v := newEnv(testbed, c)
 	b := v.findBaseline(&baselineSpec{seed: 1, holder: c.Holder, clients: c.Clients, participants: holderAlone})
 	if b == nil {
-		return ledger.NoCalmWork
+		return searchplan.NoCalmWork
 	}
 	grant, ok := b.grant()
 	if !ok {
-		return ledger.NoRequest
+		return searchplan.NoRequest
 	}
 	e := &cutSearch{env: v, baseline: b, cutPoint: grant, scale: max(b.sc.Lock.TTL, min(b.work.ttl, v.longestScale(b.sc.Lock.TTL)))}
 	last := e.latestWithoutPause()
 	switch {
 	case !v.mayRun():
-		return ledger.OutOfTime
+		return searchplan.OutOfTime
 	case !last.ran:
-		return ledger.RuledOut
+		return searchplan.RuledOut
 	case last.leftAt == 0:
-		return ledger.NoTrace
+		return searchplan.NoTrace
 	}
 	enter := last.leftAt - min(e.smallDelay(), (last.leftAt-last.enteredAt)/2)
 	lag := b.workBegins - b.sc.Clients[b.holder].Start

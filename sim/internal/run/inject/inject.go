@@ -1,6 +1,6 @@
-// Package strike injects the aimed faults of a scenario. Such a fault has no fixed time. It waits for a call of the
+// Package inject injects the aimed faults of a scenario. Such a fault has no fixed time. It waits for a call of the
 // clients' code, or for a place where that code reads the clock or locks a mutex, and strikes there.
-package strike
+package inject
 
 import (
 	"cmp"
