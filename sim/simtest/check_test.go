@@ -1,7 +1,6 @@
 package simtest_test
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -13,8 +12,6 @@ import (
 	"driftlock/sim/internal/check/search"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
-	"driftlock/sim/simredis"
-	"driftlock/sim/simtest"
 )
 
 // TestScenariosFitTheCode: correct code does not fail because it uses other TTLs than the space
@@ -77,26 +74,5 @@ func TestSharedNamesAreTheUsers(t *testing.T) {
 	}))
 	if err != nil || len(names) != 2 {
 		t.Errorf("made %q: %v", names, err)
-	}
-}
-
-// Each client locks a key of its own, which only the twentieth scenario can tell from bad luck.
-func TestSearchGoesOnWhileUndecided(t *testing.T) {
-	ownKey := func(p *sim.Process) {
-		if simredis.Client(p, "A").SetNX(p.Context(), "lock:"+p.Name(), 1, 5*time.Second).Val() {
-			p.Resource("ledger").Write(p.Context())
-		}
-	}
-	covered := simtest.CoverageOf(t, 5, sim.Faulty().Nodes(1, 1).Clients(2, 3), ownKey, simtest.LockKeys("lock:*"))
-	if err := covered.Err("test"); err == nil || !strings.Contains(err.Error(), "no two clients competed") {
-		t.Errorf("after %d scenarios: %v", covered.Runs, err)
-	}
-}
-
-func TestSlowPassSuggestsParallelWhereItIsAllowed(t *testing.T) {
-	for _, isAllowed := range []bool{true, false} {
-		if advice := simtest.SlowPassAdvice(time.Minute, 2, true, isAllowed); strings.Contains(advice, "t.Parallel()") != isAllowed {
-			t.Errorf("allowed: %v, and the advice is %s", isAllowed, advice)
-		}
 	}
 }

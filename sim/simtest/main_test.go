@@ -1,4 +1,4 @@
-package simtest
+package simtest_test
 
 import (
 	"flag"

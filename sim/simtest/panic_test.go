@@ -1,4 +1,4 @@
-package simtest
+package simtest_test
 
 import (
 	"strings"
@@ -19,7 +19,7 @@ import (
 // panicked.
 func TestOwnFrames(t *testing.T) {
 	t.Parallel()
-	x := NewJudge(t, func(p *sim.Process) { index(nil) })
+	x := newJudge(t, func(p *sim.Process) { index(nil) })
 	f := x.Try(sim.Generate(sim.Drift(0), 1), judge.How{})
 	_, stack, _ := strings.Cut(report.Of(f, "", nil), "Stack:")
 	lines := strings.Split(strings.TrimSpace(stack), "\n")
@@ -39,7 +39,7 @@ func TestPanicsAreNotMixedUp(t *testing.T) {
 	machines.Thorough(t)
 	testkit.Slow(t)
 	t.Parallel()
-	x := NewJudge(t, func(p *sim.Process) {
+	x := newJudge(t, func(p *sim.Process) {
 		switch p.Sleep(time.Second); p.Transport().Len() {
 		case 6:
 			panic("six")

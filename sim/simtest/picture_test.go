@@ -1,4 +1,4 @@
-package simtest
+package simtest_test
 
 import (
 	"os"
@@ -13,6 +13,7 @@ import (
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/text/page"
+	"driftlock/sim/simtest/internal/testenv"
 )
 
 // The flag names a file, or a folder in which each test has a file. Two tests never use the
@@ -27,7 +28,7 @@ func TestPictureFiles(t *testing.T) {
 		{"new/", "TestOne", "new/TestOne.html"},
 		{dir, "TestOne/x", filepath.ToSlash(dir) + "/TestOne-x.html"},
 	} {
-		if got := outputOf(c.asked, strings.ReplaceAll(c.test, " ", "_"), ".html"); got != c.want {
+		if got := testenv.OutputOf(c.asked, strings.ReplaceAll(c.test, " ", "_"), ".html"); got != c.want {
 			t.Errorf("with -driftlock.html=%s, %s is drawn in %s, want %s", c.asked, c.test, got, c.want)
 		}
 	}
@@ -46,7 +47,7 @@ func TestFailuresAreDrawn(t *testing.T) {
 		},
 		"c1 panicked in this run, at step": func(p *sim.Process) { panic("oh") },
 	} {
-		x := NewJudge(t, w)
+		x := newJudge(t, w)
 		sc := sim.Generate(sim.Drift(0*clock.PPM).Nodes(3, 3).Clients(1, 1), 1)
 		f := x.Try(sc, judge.How{})
 		if !f.Failed() {

@@ -111,8 +111,6 @@ func searchedUpTo(t *testing.T, sp sim.Space, w sim.Workload, aimed, n int, opts
 	return s, nil
 }
 
-var newJudge = simtest.NewJudge
-
 // An extend makes a second attempt after a pooled quorum, which about one scenario in 150 provokes. The simulator must
 // know of the first attempt's deadline, or it blames the lock.
 func TestSecondAttemptOfAnExtendRaisesNoAlarm(t *testing.T) {

@@ -93,7 +93,7 @@ func filled() *Result {
 		r.Coverage.Ledger.Entries[i].IsOnlyCutPoint = false // for the same reason
 	}
 
-	r.Coverage.CalmExit.IsFarFromDeadline = false // an exit is never about that
+	r.Coverage.Reach.CalmExit.IsFarFromDeadline = false // an exit is never about that
 	return r
 }
 

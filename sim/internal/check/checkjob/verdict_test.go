@@ -33,10 +33,10 @@ func TestDecide(t *testing.T) {
 		unsearched = func(r *Record) { r.Result.Searched-- }
 		older      = func(r *Record) { r.Result.Shares, r.Result.Searched = 0, 0 }
 		empty      = func(r *Record) { r.Result.Coverage = nil }
-		unreached  = func(r *Record) { r.Result.Coverage.Reached = map[string]int{"sold": 0} }
+		unreached  = func(r *Record) { r.Result.Coverage.Sometimes.Reached = map[string]int{"sold": 0} }
 		margin     = func(r *Record) { r.Result.Coverage.MinMargin = new(clock.Duration) }
 		allows     = func(r *Record) { r.Result.Coverage.AllowedWarnings = []rules.Warning{rules.NoEvidence} }
-		slow       = func(r *Record) { r.Result.Coverage.SlowRuns = 1 }
+		slow       = func(r *Record) { r.Result.Coverage.Recovery.SlowRuns = 1 }
 		loop       = warns(coverage.Warning{Name: rules.BusyLoop, Text: "A loop."})
 		idle       = warns(coverage.Warning{Name: rules.NoEvidence, Text: "No reply."})
 		mayBeIdle  = warns(coverage.Warning{Name: rules.NoEvidence, Text: "No reply yet.", ByChance: true})
@@ -100,7 +100,7 @@ func TestReasonNamesTheWarningThatFailsTheTest(t *testing.T) {
 func TestRecordKeepsBinaryKeys(t *testing.T) {
 	record := job.NewRecord[Plan, Result](Plan{Test: "TestX", Call: 1}, job.Whole)
 	record.Result = earned().Result
-	record.Result.Coverage.Candidates = map[string]bool{"k\xfe": true, "k\xff": true}
+	record.Result.Coverage.Locks.Candidates = map[string]bool{"k\xfe": true, "k\xff": true}
 	record.Result.Failures = []Failure{{Scenario: &scenario.Scenario{Aimed: []scenario.Aimed{{Key: "k\xfe"}}}}}
 	file := filepath.Join(t.TempDir(), "record.jsonl")
 	if err := record.Save(file); err != nil {
@@ -110,8 +110,8 @@ func TestRecordKeepsBinaryKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r := read.Result; !r.Coverage.Candidates["k\xff"] || r.Failures[0].Scenario.Aimed[0].Key != "k\xfe" {
-		t.Errorf("got %#v and %#v", r.Coverage.Candidates, r.Failures[0].Scenario.Aimed)
+	if r := read.Result; !r.Coverage.Locks.Candidates["k\xff"] || r.Failures[0].Scenario.Aimed[0].Key != "k\xfe" {
+		t.Errorf("got %#v and %#v", r.Coverage.Locks.Candidates, r.Failures[0].Scenario.Aimed)
 	}
 }
 

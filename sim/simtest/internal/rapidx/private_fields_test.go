@@ -1,17 +1,14 @@
-package simtest
+package rapidx
 
 import (
 	"testing"
 
 	"driftlock/internal/testkit/child"
-	"driftlock/sim/scenario"
-
-	"pgregory.net/rapid"
 )
 
 func TestRapidFieldsAreKnown(t *testing.T) {
 	if err := checkRapidFields(t); err != nil {
-		t.Errorf("%v: adapt rapid_fields.go", err)
+		t.Errorf("%v: adapt private_fields.go", err)
 	}
 }
 
@@ -24,7 +21,7 @@ func TestMissingFieldOfRapidIsRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			child.Fails(t, func() {
 				field.path[len(field.path)-1] = "renamed"
-				Property(t, func(rt *rapid.T) { Run(t, rt, scenario.Plain(2, 1), nil) })
+				RequireRapidFields(t)
 			}, `supports pgregory.net/rapid v1.3.x.* field "renamed"`, "!panic")
 		})
 	}

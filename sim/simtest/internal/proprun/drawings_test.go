@@ -1,10 +1,10 @@
-package simtest
+package proprun
 
 import (
 	"bytes"
 	"testing"
 
-	"driftlock/internal/testkit/machines"
+	"driftlock/internal/testkit"
 	"driftlock/sim"
 	"driftlock/sim/internal/space"
 
@@ -13,13 +13,13 @@ import (
 
 // With unchanged choices, a drawing gives the scenario that rapid has drawn.
 func TestRedrawingChangesNothing(t *testing.T) {
-	machines.Thorough(t)
+	testkit.Thorough(t)
 	t.Parallel()
 	for _, sp := range append(space.Spaces(), space.Space(sim.Service()), space.Space(sim.Service().With("partition"))) {
 		t.Run(sp.Name(), func(t *testing.T) {
 			defer forgetDrawings(t.Name())
 			rapid.Check(t, func(rt *rapid.T) {
-				sc := Scenarios(sim.Space(sp)).Draw(rt, "scenario")
+				sc := DrawScenario(rt, sim.Space(sp).Without("fence"))
 				o := originOf(t.Name(), sc, edits{})
 				if again := o.redrawn(o.drawing).AppendJSON(nil); !bytes.Equal(again, sc.AppendJSON(nil)) {
 					rt.Fatalf("drawn again, it is\n%s", again)

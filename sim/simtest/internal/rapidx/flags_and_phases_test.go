@@ -1,17 +1,14 @@
-package simtest
+package rapidx
 
 import (
 	"flag"
 	"testing"
 	"time"
 
-	"driftlock/sim"
-	"driftlock/sim/scenario"
-
 	"pgregory.net/rapid"
 )
 
-const upgradeHint = "this version of rapid behaves differently: adapt rapid.go"
+const upgradeHint = "this version of rapid behaves differently: adapt flags_and_phases.go"
 
 func TestRapidSkipIsKnown(t *testing.T) {
 	var value any
@@ -22,7 +19,7 @@ func TestRapidSkipIsKnown(t *testing.T) {
 		}
 		return true
 	}).Example(1)
-	if !isSkip(value) {
+	if !IsSkip(value) {
 		t.Errorf("Skip panics with %T; %s", value, upgradeHint)
 	}
 }
@@ -87,7 +84,7 @@ func TestRapidFinalCaseIsKnown(t *testing.T) {
 	cases, finals, lastWasFinal := 0, 0, false
 	rapid.Check(doomed, func(rt *rapid.T) {
 		cases++
-		if lastWasFinal = isFinalCase(doomed, rt); lastWasFinal {
+		if lastWasFinal = IsFinalCase(doomed, rt); lastWasFinal {
 			finals++
 		}
 		if rapid.IntRange(0, 1000).Draw(rt, "n") > 10 {
@@ -96,21 +93,5 @@ func TestRapidFinalCaseIsKnown(t *testing.T) {
 	})
 	if cases < 3 || finals != 1 || !lastWasFinal {
 		t.Errorf("%d of %d cases count as final, the last: %v; %s", finals, cases, lastWasFinal, upgradeHint)
-	}
-}
-
-func TestRunCountsItsFailedRuns(t *testing.T) {
-	sc := scenario.Plain(2, 1)
-	overlaps := func(p *sim.Process) {
-		defer p.Critical("work")()
-		p.Sleep(time.Second)
-	}
-	cases := 0
-	rapid.Check(t, func(rt *rapid.T) {
-		cases++
-		Run(t, rt, sc, overlaps, Accept("two-holders"), AllowWarnings("always-accepted"))
-	})
-	if failed := propertyOf(invocationOf(t), true).coverage.FailedRuns; failed.All != cases || failed.Accepted != cases {
-		t.Errorf("%d cases have failed, and the counts are %+v", cases, failed)
 	}
 }

@@ -1,0 +1,59 @@
+package checkrun
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"driftlock/internal/job"
+	"driftlock/sim"
+	"driftlock/sim/internal/check/coverage"
+	"driftlock/sim/internal/check/search"
+	"driftlock/sim/simtest/internal/testenv"
+)
+
+// -timeout leaves the search nothing of its hour.
+func TestTimeoutThatCutsTheBudgetIsReported(t *testing.T) {
+	c := newCheck(t, sim.Service().Clients(2, 2), func(p *sim.Process) { p.Sleep(time.Second) }, nil)
+	defer c.Judge.Close()
+	how := testenv.SearchFlags{Time: time.Hour, Shard: job.Shard{Index: 1, Of: 2}}
+	if cut := c.newSearcher(how, c.newStart(how)).budget.TimeCut(); cut != 0 {
+		t.Errorf("a search that ends before its time has lost %v", cut)
+	}
+	s := c.newSearcher(how, testenv.SearchStart{Seed: 1, Limits: search.TimeLimits{Extra: time.Now()}})
+	s.run()
+	var merged coverage.Coverage
+	merged.Join(s.Result.Coverage)
+	const want = "-timeout has taken up to 1h0m"
+	for _, got := range []string{merged.Warnings().String(), merged.Extent("")} {
+		if !strings.Contains(got, want) {
+			t.Errorf("want %q, got %s", want, got)
+		}
+	}
+}
+
+// Each client locks a key of its own, which only the twentieth scenario can tell from bad luck.
+func TestSearchGoesOnWhileUndecided(t *testing.T) {
+	ownKey := func(p *sim.Process) {
+		if _, err := p.Lock().TryAcquire(p.Context(), "lock:"+p.Name(), 5*time.Second); err == nil {
+			p.Resource("ledger").Write(p.Context())
+		}
+	}
+	c := newCheck(t, sim.Faulty().Nodes(1, 1).Clients(2, 3), ownKey, nil)
+	defer c.Judge.Close()
+	s := c.newSearcher(testenv.SearchFlags{Shard: job.Whole}, testenv.SearchStart{Seed: 1})
+	s.budget = search.NewBudget(search.Wish{Count: 5, HasCount: true})
+	s.searchShare()
+	covered := s.Result.Coverage
+	if err := covered.Err("test"); err == nil || !strings.Contains(err.Error(), "no two clients competed") {
+		t.Errorf("after %d scenarios: %v", covered.Runs, err)
+	}
+}
+
+func TestSlowPassSuggestsParallelWhereItIsAllowed(t *testing.T) {
+	for _, isAllowed := range []bool{true, false} {
+		if advice := slowPassAdvice(time.Minute, 2, true, isAllowed); strings.Contains(advice, "t.Parallel()") != isAllowed {
+			t.Errorf("allowed: %v, and the advice is %s", isAllowed, advice)
+		}
+	}
+}
