@@ -30,8 +30,8 @@ func TestLockWithoutNodes(t *testing.T) {
 	if len(v.Violations) != 1 || v.Violations[0].Invariant != scenario.TwoHolders || v.Violations[0].Margin != -time.Second {
 		t.Errorf("%+v, want only two-holders, by 1s", v.Violations)
 	}
-	if m, ok := v.Margin(); !ok || m != 0 {
-		t.Errorf("margin %v, want 0, because no node has a key", m)
+	if m, ok := v.Margin(); ok {
+		t.Errorf("margin %v, want none, because no node has a key", m)
 	}
 }
 
