@@ -1,6 +1,10 @@
 package history
 
-import "time"
+import (
+	"time"
+
+	"driftlock/sim/scenario"
+)
 
 // TokenNotes are about the tokens of one run, by their owner values. The tokens of a plain p.Lock() leave none, unless a
 // server crashes.
@@ -14,6 +18,30 @@ type TokenNotes struct {
 
 	// Guarded has the tokens whose lock waits out every restart of its servers. It is empty if no server crashes.
 	Guarded map[string]bool
+
+	// Allowances has the witnessed tokens whose redlock has another drift factor or buffer than the scenario.
+	Allowances map[string]Allowance
+}
+
+// An Allowance is the part of each TTL that a redlock leaves unused, in case clocks are wrong.
+type Allowance struct {
+	Factor int64 // in parts per billion
+	Buffer time.Duration
+}
+
+// AllowanceOf returns the allowance of the lock that has granted a token. That is the scenario's, unless the code has given
+// a redlock another one, as in p.Lock(redlock.WithClockDriftFactor(0.03)).
+func (h *History) AllowanceOf(owner string) Allowance {
+	if own, ok := h.tokens.Allowances[owner]; ok {
+		return own
+	}
+	return h.ScenarioAllowance()
+}
+
+// ScenarioAllowance returns the allowance of a plain p.Lock().
+func (h *History) ScenarioAllowance() Allowance {
+	factor, _ := scenario.FactorPPB(h.Scenario.Lock.Factor) // the scenario has run, so it is valid
+	return Allowance{factor, time.Duration(h.Scenario.Lock.Buffer)}
 }
 
 // A TokenHolder is a token on one client. Another client may take the token over, with another clock.
