@@ -54,3 +54,13 @@ func TestCheck(t *testing.T) {
 		}
 	}
 }
+
+func TestNewRefusesACutThatMatchesNoMachine(t *testing.T) {
+	t.Parallel()
+	defer func() {
+		if err, _ := recover().(error); err == nil || !strings.Contains(err.Error(), `no machine "C1"`) {
+			t.Errorf("got the panic %v", err)
+		}
+	}()
+	New(Config{Cuts: []Cut{{From: []string{"C1"}, To: []string{"A"}}}}, 1, []string{"c1"}, []string{"A"})
+}

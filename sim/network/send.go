@@ -28,9 +28,18 @@ type link struct {
 	lossEnds, slowEnds int64 // until then, every message is lost, or is slow
 }
 
-// New returns the network of a run with this seed, between these machines. Check must have
-// accepted c.
+// New returns the network of a run with this seed, between these machines. It panics if [Config.Check] returns an
+// error, for example because a cut names an unknown machine.
 func New(c Config, seed uint64, clients, nodes []string) *Network {
+	if err := c.Check(clients, nodes); err != nil {
+		panic(err)
+	}
+	return c.Between(seed, clients, nodes)
+}
+
+// Between is [New] for some of the machines of a configuration that [Config.Check] has accepted. It doesn't check c again,
+// and ignores what c says about the other machines.
+func (c Config) Between(seed uint64, clients, nodes []string) *Network {
 	n := &Network{seed, cmp.Or(int64(c.QuietFrom), math.MaxInt64), make([][]pair, len(clients))}
 	for i, client := range clients {
 		n.links[i] = make([]pair, len(nodes))

@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"driftlock/clock"
@@ -12,7 +13,7 @@ import (
 type Fault struct {
 	Kind   FaultKind
 	At     clock.Duration // the true time at which it begins
-	For    clock.Duration // how long it lasts; 0 means for good
+	For    clock.Duration // how long it lasts; 0 means for good. A ClockStep has no duration
 	By     clock.Duration // how far a ClockStep moves the wall clock
 	Rate   clock.Rate     // the speed of the clocks during a ClockRate
 	Refuse bool           // during a Crash, senders get an error at once; otherwise they hear nothing
@@ -36,6 +37,30 @@ const (
 
 func (k FaultKind) has(t fault.Trait) bool { return fault.Of(string(k)).Has(t) }
 
+// check returns an error if a server would ignore a part of the fault, or if it overlaps with one of the others.
+func (f *Fault) check(others []Fault) error {
+	overlaps := func(other Fault) bool {
+		return other.Kind == f.Kind && int64(other.At) < f.end() && int64(f.At) < other.end()
+	}
+	switch {
+	case f.Kind != Crash && !f.Kind.has(fault.Stalls|fault.ChangesClocks|fault.Refuses):
+		return errors.New("that is no fault of a machine: use a constant of FaultKind, such as node.Pause")
+	case f.At < 0 || f.For < 0:
+		return errors.New("its At and For must not be negative")
+	case f.Kind == ClockStep && f.For != 0:
+		return errors.New("a ClockStep has no duration: leave out For, and undo the step with a second ClockStep")
+	case f.Kind != ClockStep && f.By != 0:
+		return errors.New("only a ClockStep has By")
+	case f.Kind != ClockRate && !f.Rate.IsZero():
+		return errors.New("only a ClockRate has a Rate")
+	case f.Kind != Crash && f.Refuse:
+		return errors.New("only a Crash has Refuse")
+	case f.Kind != ClockStep && slices.ContainsFunc(others, overlaps):
+		return errors.New("it overlaps with an earlier fault of the same kind")
+	}
+	return nil
+}
+
 // end returns the true time at which the fault ends, or Never.
 func (f *Fault) end() int64 {
 	if f.For == 0 {
@@ -57,7 +82,7 @@ func edgesOf(faults []Fault) []edge {
 	for i := range faults {
 		f := &faults[i]
 		begins = append(begins, edge{int64(f.At), f, true})
-		if f.end() != Never {
+		if f.Kind != ClockStep && f.end() != Never {
 			ends = append(ends, edge{f.end(), f, false})
 		}
 	}

@@ -10,16 +10,30 @@ import (
 
 func TestNewServerRefusesAFaultThatItWouldIgnore(t *testing.T) {
 	t.Parallel()
-	for _, kind := range []FaultKind{"", "puase", "evict"} {
+	for _, c := range []struct {
+		faults []Fault
+		want   string
+	}{
+		{[]Fault{{}}, "use a constant of FaultKind"},
+		{[]Fault{{Kind: "puase"}}, "use a constant of FaultKind"},
+		{[]Fault{{Kind: "evict"}}, "use a constant of FaultKind"},
+		{[]Fault{{Kind: Pause, For: -1}}, "must not be negative"},
+		{[]Fault{{Kind: ClockStep, By: 3, For: 1}}, "has no duration"},
+		{[]Fault{{Kind: Pause, By: 3}}, "only a ClockStep"},
+		{[]Fault{{Kind: ClockFreeze, Rate: clock.Ratio(11, 10)}}, "only a ClockRate"},
+		{[]Fault{{Kind: Pause, Refuse: true}}, "only a Crash"},
+		{[]Fault{{Kind: Pause, At: 5, For: 2}, {Kind: Pause, At: 1}}, `fault 1, "pause": it overlaps`},
+	} {
 		func() {
 			defer func() {
-				if message, _ := recover().(string); !strings.Contains(message, "use a constant of FaultKind") {
-					t.Errorf("kind %q: got the panic %q", kind, message)
+				if message, _ := recover().(string); !strings.Contains(message, c.want) {
+					t.Errorf("%+v: got the panic %q, want %q", c.faults, message, c.want)
 				}
 			}()
-			NewServer(Config{}, clock.Rate{}, Fault{Kind: kind})
+			NewServer(Config{}, clock.Rate{}, c.faults...)
 		}()
 	}
+	NewServer(Config{}, clock.Rate{}, Fault{Kind: Pause, For: 2}, Fault{Kind: Pause, At: 2}, Fault{Kind: ClockStep}, Fault{Kind: ClockStep})
 	for _, kind := range []FaultKind{Pause, Suspend, Blackout, Crash, ClockStep, ClockRate, ClockFreeze, Loading, ReadOnly, OOM} {
 		NewServer(Config{}, clock.Rate{}, Fault{Kind: kind})
 	}
@@ -34,5 +48,14 @@ func TestNodeNeedsNoRedisClient(t *testing.T) {
 	}
 	if strings.Contains(string(out), "go-redis") {
 		t.Errorf("package node depends on go-redis:\n%s", out)
+	}
+}
+
+func TestClockStepsOnce(t *testing.T) {
+	t.Parallel()
+	var m Machine
+	m.Plan(0, clock.Rate{}, nil, Fault{Kind: ClockStep, At: 10, For: 5, By: 300})
+	if got := m.Wall.At(100); got != 400 {
+		t.Errorf("after a step of 300 ns, the clock shows %d at 100 ns", got)
 	}
 }

@@ -34,7 +34,7 @@ func New(c *cluster.Cluster, atRest func(func())) *Network {
 	clients, _ := c.Scenario.Machines()
 	n := &Network{
 		cluster: c, atRest: atRest,
-		links:     network.New(c.Scenario.Network, ^c.Scenario.Seed, clients, clients), // it draws apart from the servers'
+		links:     c.Scenario.Network.Between(^c.Scenario.Seed, clients, clients), // it draws apart from the servers'
 		listeners: map[port][]*Socket{}, ports: map[int]int{}, sent: map[route]uint32{}, balanced: map[int]uint64{},
 	}
 	c.Peers = n
