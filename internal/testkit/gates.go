@@ -18,8 +18,15 @@ import (
 	"testing"
 )
 
-// The variable CI adds a line to each report of a failure, which the recordings lack.
-func init() { os.Unsetenv("CI") }
+// Tests match the output of the processes that they start, so that output must be the same on each machine. The variable CI
+// would add a line to each report of a failure, and a slow machine would add progress lines. A test of those lines sets
+// DRIFTLOCK_PROGRESS=1 for its process.
+func init() {
+	os.Unsetenv("CI")
+	if os.Getenv("DRIFTLOCK_PROGRESS") == "" {
+		os.Setenv("DRIFTLOCK_PROGRESS", "0")
+	}
+}
 
 // ShrinkTime belongs into the environment of each process that a test starts to see its report. With rapid's default of
 // 30 s, a busy machine would cut shrinking short, and the report would be another.

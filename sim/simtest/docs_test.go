@@ -16,8 +16,8 @@ import (
 // varies matches what may change without making the tutorial wrong: real times, and the version of Go.
 var varies = regexp.MustCompile(`\(\d+\.\d+s\)|\t\d+\.\d+s|GOTOOLCHAIN=\S+`)
 
-// progressLine appears on a slow computer, or in the first build. The advice after a slow pass has further, indented lines.
-var progressLine = regexp.MustCompile(`(?m)^(driftlock: |.*still searching after|.*runs are slow, at).*\n|^.*: that took .*\n( {8}.*\n)*`)
+// progressLine appears in the first build.
+var progressLine = regexp.MustCompile(`(?m)^driftlock: .*\n`)
 
 // TestDocs follows docs/tutorial.md. It writes the files that the page shows, applies its diffs, and compares what the
 // commands print with the page.

@@ -26,7 +26,7 @@ func prints(t *testing.T, body func(), patterns ...string) {
 		return
 	}
 	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-rapid.seed=1", "-rapid.checks=20", "-rapid.nofailfile")
-	cmd.Env = append(os.Environ(), "CHILD=1", "DRIFTLOCK_V=1")
+	cmd.Env = append(os.Environ(), "CHILD=1", "DRIFTLOCK_V=1", "DRIFTLOCK_PROGRESS=0")
 	out, _ := cmd.CombinedOutput() // the patterns say whether it fails
 	text := strings.Join(strings.Fields(string(out)), " ")
 	for _, pattern := range patterns {
