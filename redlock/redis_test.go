@@ -278,3 +278,30 @@ func TestKeyOfWrongType(t *testing.T) {
 		})
 	}
 }
+
+func TestAcquireOnClosedClientsFailsAtOnce(t *testing.T) {
+	t.Parallel()
+	for closed, want := range map[int]int{1: 3, 2: 1} {
+		var locks []*redlock.Lock
+		for i, s := range startServers(t, 3) {
+			client := newClient(t, s.Addr)
+			if i < closed {
+				client.Close()
+			} else if i == 1 { // an outage that may end
+				s.Kill()
+			}
+			locks = append(locks, lockOn(t, client))
+		}
+		attempts := 0
+		thrice := func(n int, _ error) (_, _ time.Duration, again bool) {
+			attempts = n
+			return 0, 0, n < 3
+		}
+		l := redlock.NewDistributedLock(locks, patient, redlock.WithRetry(thrice), redlock.WithOutageBudget(time.Hour))
+		_, err := l.Acquire(t.Context(), "k", longTTL)
+		l.Close()
+		if !errors.Is(err, redlock.ErrNoQuorum) || !errors.Is(err, redis.ErrClosed) || attempts != want {
+			t.Errorf("with %d of 3 clients closed: %v after %d attempts, want %d", closed, err, attempts, want)
+		}
+	}
+}

@@ -29,7 +29,11 @@ func newClient(t testing.TB, addr string, options ...func(*redis.Options)) *redi
 	for _, f := range options {
 		f(o)
 	}
+	hasOwnDialer := o.Dialer != nil
 	c := redis.NewClient(o)
+	if hasOwnDialer { // or else its locks would wait for the new server
+		c.AddHook(editInfo("uptime_in_seconds", "uptime_in_seconds:86400"))
+	}
 	t.Cleanup(func() { c.Close() })
 	return c
 }

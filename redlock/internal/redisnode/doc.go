@@ -6,8 +6,8 @@
 //     with a fencing token are Lua scripts, which it calls by their hashes.
 //  2. It appends INFO, and sends both commands in one pipeline, without the retries of go-redis. A script that the server
 //     doesn't know is sent again as text.
-//  3. It reads from INFO when the server has started, and whether that was a restart. The result is a store.Life. The
-//     lock, and not the driver, decides whether that server counts toward the quorum.
+//  3. It reads from INFO when the server has started. The result is a protocol.Life. The lock, and not the driver,
+//     decides whether that server counts toward the quorum.
 //  4. It turns the answer to SET into a reply, with that life. If the command has failed, the reply's error says whether
 //     it may have been executed.
 //
