@@ -17,6 +17,7 @@ var opaque = map[string][]string{
 	"the public package declares all of its methods": {"sim.Process", "sim.Resource", "sim.Space", "sim.Assumption"},
 	"users only pass it on, compare it or print it":  {"sim.Option", "sim.Hash", "sim.EventKind", "redlock.Op", "redlock.Status"},
 	"it is the type of that name in package redlock": {"node.Request", "node.Reply"},
+	"its comment lists all of its fields":            {"redlock.Life"},
 	"only Driftlock itself reads it": {
 		"sim.Event.Key", "sim.Event.Owner", "sim.Event.Note", "redlock.Request.Extra",
 		"scenario.Scenario.Inputs", "scenario.Scenario.RapidCase",
