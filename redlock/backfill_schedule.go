@@ -76,7 +76,8 @@ func (w *watch) wantsBackfill() bool {
 //
 // Say that a lock over A, B and C has granted the token, and the renewals go through a lock over only A and B. While a node
 // is on probation, that lock needs three votes, which it can never get. Only the granting lock can then end the probation.
-// mayBackfill normally prevents this, but a wrapper may hide the smaller lock, or an earlier watch may have done the backfill.
+// mayBackfill normally prevents this, but a wrapper may hide the smaller lock, or an earlier watch may have done the
+// backfill.
 func (w *watch) renewThroughGranter(ctx context.Context, err error) bool {
 	f, ok := errors.AsType[*failure](err)
 	granter := w.token.state.backfiller

@@ -94,7 +94,8 @@ func (a *extendAttempt) announceUrgency(key string, now, deadline time.Time) {
 	a.gate.BeginExtend(a.urgency)
 }
 
-// leave takes the attempt off the gate's count, and tells the gate whether it has met an outage. Only the first call counts.
+// leave takes the attempt off the gate's count, and tells the gate whether it has met an outage. Only the first call
+// has an effect.
 func (a *extendAttempt) leave(isOutage bool) {
 	if a.gate != nil {
 		a.gate.EndExtend(a.urgency, isOutage)
