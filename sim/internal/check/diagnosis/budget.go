@@ -69,6 +69,7 @@ func (b *budget) noteTimeouts(why *explain.Explanation) {
 		why.Causes[last] += " (time ran out, so the failure may not need all of this)"
 	}
 	if len(phrases) > 0 {
+		why.Unfinished = true
 		why.Advice = append(why.Advice, "raise -rapid.shrinktime or -timeout: there was no time "+strings.Join(phrases, ", or "))
 	}
 }

@@ -26,7 +26,7 @@ func Described(o *outcome.Outcome, why *explain.Explanation) scenario.Scenario {
 	if why == nil {
 		return sc
 	}
-	sc.Cause = &scenario.Cause{Faults: slices.Clone(why.Causes), LateStart: why.LateStart}
+	sc.Cause = &scenario.Cause{Faults: slices.Clone(why.Causes), LateStart: why.LateStart, Unfinished: why.Unfinished}
 	for _, a := range o.Located().Aimed { // a file has no line numbers, because they change
 		if i := slices.Index(sc.Cause.Faults, a.Says()); i >= 0 {
 			a.Site = ""
@@ -84,10 +84,18 @@ func causeOfOlderFile(o *outcome.Outcome) *scenario.Cause {
 
 const savedCauseNote = "this cause was saved with the file. It may be out of date if the file or the code has changed since."
 
-// IsSavedUnshrunk reports whether Check has saved the scenario of a failure as ForFile returns it, and was then interrupted.
-func IsSavedUnshrunk(o *outcome.Outcome) bool {
-	isTheSame := o.Scenario.SavedBy > 0 && o.Scenario.About == about(o) // or shrinking would lose the saved one
-	return isTheSame && o.Scenario.Cause == nil && o.MayRerun()
+// NeedsShrinking reports whether a saved failure has failed again, and its test had not finished with it: either its time ran out,
+// or the test was interrupted after it had saved what ForFile returns.
+func NeedsShrinking(o *outcome.Outcome) bool {
+	sc := &o.Scenario
+	switch {
+	case sc.About != about(o): // this is another failure, and shrinking it would lose the saved one
+		return false
+	case sc.Cause != nil:
+		return sc.Cause.Unfinished && o.Shrinkable()
+	}
+	isSavedByTest := sc.SavedBy > 0 || sc.RapidCase != nil
+	return isSavedByTest && o.MayRerun()
 }
 
 // StaleNote is StaleInputs as a row, for the report of a file that still fails.
