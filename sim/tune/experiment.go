@@ -31,6 +31,8 @@ type Experiment struct {
 	// after a lease's deadline does only in a write of Process.Resource or a section of Process.Critical.
 	// If Workload is nil, a client holds one lease to its deadline and renews another.
 	//
+	// If it passes options to Process.Lock or asks for a TTL of its own, the result shows those settings.
+	//
 	// Each name that it gives to Process.Reached becomes a column with the calls per run, and their 95% confidence interval.
 	//
 	// A run lasts for two turns of each client, up to ten clients, and two more. A turn is the
