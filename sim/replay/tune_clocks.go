@@ -7,10 +7,12 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"driftlock/clock"
 	"driftlock/internal/job"
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/advice"
 	"driftlock/sim/replay/internal/cli"
+	"driftlock/sim/replay/internal/measurement"
 
 	"github.com/spf13/pflag"
 )
@@ -37,6 +39,28 @@ func (f *clockFlags) question(fl *pflag.FlagSet, ttl time.Duration) advice.Quest
 		return q.WithUnknownError()
 	}
 	return q
+}
+
+// saveIn makes a measurement remember the flags that were given.
+func (f *clockFlags) saveIn(m *measurement.Result, fl *pflag.FlagSet) {
+	m.StatedClock = f.kind.Name
+	if fl.Changed("clock-error") {
+		m.StatedError = new(clock.Duration(f.clockError))
+	}
+}
+
+// defaultTo sets the flags with which a measurement was taken, unless the user has given one of them now.
+func (f *clockFlags) defaultTo(m *measurement.Result, fl *pflag.FlagSet) {
+	if fl.Changed("clock") || fl.Changed("clock-error") {
+		return
+	}
+	if m.StatedClock != "" {
+		kind, _ := advice.FindClock(m.StatedClock, advice.Clocks) // measurement.Load has checked it
+		f.kind, fl.Lookup("clock").Changed = clockKind(kind), true
+	}
+	if m.StatedError != nil {
+		f.clockError, fl.Lookup("clock-error").Changed = time.Duration(*m.StatedError), true
+	}
 }
 
 // A clockKind is the value of --clock.

@@ -25,8 +25,7 @@ func (s *Server) Estimate(readings []Reading) {
 	first, last := ends(readings, 10)
 	s.Samples = len(readings)
 	s.Trip = clock.Duration(quickest(readings).Trip)
-	s.FirstOffset, s.Offset = clock.Duration(first.Offset), clock.Duration(last.Offset)
-	s.OffsetError = clock.Duration(last.uncertainty())
+	s.Offset, s.OffsetError = clock.Duration(last.Offset), clock.Duration(last.uncertainty())
 
 	var stretches [][]Reading
 	s.Steps, stretches = splitAtSteps(readings)
@@ -35,9 +34,15 @@ func (s *Server) Estimate(readings []Reading) {
 		s.Steps, longest = nil, readings
 	}
 	s.Rate = rateBetween(ends(longest, 4))
+	s.FirstOffset = clock.Duration(first.Offset - s.driftedIn(first.At)) // the first exact reading may come late
 	for _, stretch := range stretches {
 		s.findSlew(stretch)
 	}
+}
+
+// driftedIn returns how much the clock gains in some time at its measured rate. A loss is negative.
+func (s Server) driftedIn(d time.Duration) time.Duration {
+	return time.Duration(max(-longest, min(s.Rate.Value/1e6*float64(d), longest)))
 }
 
 func quickest(readings []Reading) Reading {

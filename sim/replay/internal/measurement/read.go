@@ -8,6 +8,7 @@ import (
 
 	"driftlock/internal/output"
 	"driftlock/internal/textfile"
+	"driftlock/sim/internal/base/advice"
 	"driftlock/sim/internal/base/jsonfile"
 	"driftlock/sim/internal/base/spell"
 )
@@ -70,6 +71,11 @@ func (r *Result) check() error {
 		return fmt.Errorf("for: is %v, and must be above 0", r.For)
 	case len(r.Measured()) == 0:
 		return errors.New("servers: no server was measured")
+	case r.StatedError != nil && *r.StatedError < 0:
+		return fmt.Errorf("stated_clock_error: is %v, and must not be negative", *r.StatedError)
+	}
+	if _, err := advice.FindClock(r.StatedClock, advice.Clocks); err != nil {
+		return fmt.Errorf("stated_clock: %w", err)
 	}
 	return nil
 }

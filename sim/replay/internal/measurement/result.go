@@ -22,6 +22,10 @@ type Result struct {
 	For        clock.Duration `json:"for"`
 	Confidence float64        `json:"confidence"` // of the intervals; those of Estimate are bounds, so 1
 	Servers    []Server       `json:"servers"`
+
+	// These are the values of --clock and --clock-error, if "replay measure" was given them.
+	StatedClock string          `json:"stated_clock,omitzero"`
+	StatedError *clock.Duration `json:"stated_clock_error,omitzero"`
 }
 
 // A Server is what was measured at one address.
