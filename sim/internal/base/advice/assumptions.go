@@ -27,7 +27,7 @@ func (q Question) Assumptions() (paragraphs []string) {
 		paragraphs = append(paragraphs, fmt.Sprintf("A clock error of %v, since you gave no --clock-error. %s",
 			short(q.Error), q.withoutBound()))
 	}
-	if q.Assumed.TTL && factor != 0 && q.withTTL(shortestTTL).Factor() != factor {
+	if q.Assumed.TTL && factor != 0 && !q.withTTL(shortestTTL).IsCoveredBy(factor) {
 		paragraphs = append(paragraphs, fmt.Sprintf("A TTL of %v, since you gave no --ttl. %s", short(q.TTL), q.withoutTTL()))
 	}
 	return paragraphs
@@ -78,8 +78,7 @@ func (q Question) withoutBound() string {
 func (q Question) withoutTTL() string {
 	factor := q.Factor()
 	milliseconds := sort.Search(int(q.TTL.Milliseconds()), func(n int) bool {
-		other := q.withTTL(time.Duration(n) * time.Millisecond).Factor()
-		return other != 0 && other <= factor
+		return n > 0 && q.withTTL(time.Duration(n)*time.Millisecond).IsCoveredBy(factor)
 	})
 	least := min(q.TTL, time.Duration(arith.RoundUp(int64(milliseconds), 3))*time.Millisecond)
 	text := fmt.Sprintf("A factor of %v covers a TTL of %v or more", factor, short(least))

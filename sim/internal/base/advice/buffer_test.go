@@ -111,7 +111,7 @@ func TestDefaultBufferIsNotCounted(t *testing.T) {
 		if err != nil {
 			rt.Fatal(err)
 		}
-		allowance := time.Duration(float64(a.Needed) * float64(q.TTL) / 1e9)
+		allowance := time.Duration(float64(a.Factor) * float64(q.TTL) / 1e9)
 		if allowance+time.Microsecond < 2*a.Shift || strings.Contains(strings.ToLower(a.String()), "buffer") {
 			rt.Fatalf("the buffer is counted:\n%v", a)
 		}

@@ -128,7 +128,7 @@ func TestGainOrLossIsOfferedOnlyForItsTTL(t *testing.T) {
 func TestClearlySmallerFactorIsViolated(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		a := drawAnswer(rt)
-		smaller := a.Needed*7/10 - advice.Factor(arith.ShareOf(a.TTL, a.Buffer))
+		smaller := a.Needed*7/10 - advice.Factor(arith.ShareOf(a.TTL, a.Buffer+arith.ExpiryRounding))
 		if smaller <= 0 {
 			return // the buffer covers these clocks
 		}
