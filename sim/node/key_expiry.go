@@ -20,8 +20,8 @@ func (s *Store) expired(k *key, now int64) bool {
 
 // Holder returns who holds a key, and the millisecond of the wall clock at which it will expire.
 func (s *Store) Holder(wall int64, name string) (owner string, expires int64, ok bool) {
-	k := s.find(name)
-	if s.expired(k, lockop.Milliseconds(wall)) {
+	k := s.lookUp(name)
+	if k == nil || s.expired(k, lockop.Milliseconds(wall)) {
 		return "", 0, false
 	}
 	return k.owner, k.expires, true

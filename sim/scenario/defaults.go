@@ -48,7 +48,7 @@ func (s *Scenario) fillDefaults(text []byte) error {
 	if given.Lock.Buffer == nil {
 		l.Buffer = defaultBuffer
 	}
-	if given.Lock.NodeTimeout == nil {
+	if given.Lock.NodeTimeout == nil && !l.DefaultTimeouts {
 		l.NodeTimeout = defaultNodeTimeout(l.TTL)
 	}
 	if given.Lock.GiveUp == nil {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"driftlock/clock"
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/flaw"
@@ -111,4 +112,20 @@ func verdictOf(t *testing.T, sc scenario.Scenario, options ...world.Option) verd
 		t.Fatal(err)
 	}
 	return v
+}
+
+// A report must not blame a lock that nobody runs, such as one without its wait after a restart.
+func TestShrinkingKeepsTheDefaultsOfProduction(t *testing.T) {
+	sc := scenario.Plain(2, 1)
+	sc.Drift("c1", -5*clock.Percent)
+	sc.Crash("A", 20*time.Second, 2*time.Second)
+	sc.Lock.Retry.SkipsPolls = true
+	small, err := shrink.Violation(t.Context(), space.Tame().Nodes(1, 1), sc, scenario.TrustedTooLong)
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := small.Lock
+	if !l.DefaultTimeouts || l.GiveUp != sc.Lock.GiveUp || l.Retry != sc.Lock.Retry || !small.Nodes[0].TellsStart {
+		t.Errorf("shrinking has changed the lock:\n%s", small.AppendJSON(nil))
+	}
 }

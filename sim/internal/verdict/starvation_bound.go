@@ -29,9 +29,10 @@ func LiveBound(sc *scenario.Scenario, asked []time.Duration) (bound int64, why s
 	var m machines
 	m.set(sc)
 	net, from, last := m.network(), int64(sc.Live.From), sc.Last()
-	ttls, timeout := sc.TTLs(asked), int64(sc.Lock.NodeTimeout)
+	ttls := sc.TTLs(asked)
+	shortestTimeout, timeout := nodeTimeouts(sc, asked)
 	trust := sc.Lock.Trust(clock.Duration(slices.Min(ttls)))
-	patience := min(timeout-1, int64(trust-sc.Lock.MinValidity)) // later answers don't count
+	patience := min(shortestTimeout-1, int64(trust-sc.Lock.MinValidity)) // later answers don't count
 	wait := restartWait(sc, &m, ttls)
 	least, most := sc.Lock.Retry.Pauses()
 	waiting, rounds := 0, int64(0)        // how many clients wait, and for how long the slowest tries

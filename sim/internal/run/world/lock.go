@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"driftlock/internal/lock/defaults"
 	"driftlock/redlock"
 	"driftlock/sim/internal/run/flawed"
 	"driftlock/sim/scenario"
@@ -45,8 +46,10 @@ func (p *Process) locker(opts []redlock.Option) redlock.Locker {
 		redlock.WithClock(p.Clock()), redlock.WithRand(p.rand),
 		redlock.WithClockDriftFactor(factor),
 		redlock.WithClockDriftBuffer(time.Duration(s.Buffer)),
-		redlock.WithNodeTimeout(time.Duration(s.NodeTimeout)),
 		redlock.WithMinValidity(time.Duration(s.MinValidity)),
+	}
+	if s.NodeTimeout > 0 {
+		all = append(all, redlock.WithNodeTimeout(time.Duration(s.NodeTimeout)))
 	}
 	if s.MaxHold > 0 {
 		all = append(all, redlock.WithMaxHold(time.Duration(s.MaxHold)))
@@ -60,8 +63,12 @@ func (p *Process) locker(opts []redlock.Option) redlock.Locker {
 	transport := p.w.driver.Transport(p)
 	if s.Retry.Default {
 		transport = listener{transport, p}
-	} else {
-		all = append(all, redlock.WithRetry(retryPolicy(s.Retry)))
+	}
+	switch r := s.Retry; {
+	case !r.Default || r.Min > 0 || r.Max > 0:
+		all = append(all, redlock.WithRetry(retryPolicy(r)))
+	case r.Tries > 0:
+		all = append(all, redlock.WithRetry(redlock.Backoff(defaults.ShortestBackoff, defaults.LongestBackoff).Times(r.Tries)))
 	}
 	l, err := redlock.Over(transport, append(all, opts...)...)
 	if err != nil {
@@ -75,8 +82,8 @@ func (p *Process) flawed() *flawed.Lock {
 	l := &p.w.Scenario.Lock
 	c := flawed.Config{
 		Flaws: l.Flaws, Nodes: p.w.driver.Transport(p).(flawed.Nodes), Clock: p.Clock(), Rand: p.rand, Tell: p,
-		Buffer: time.Duration(l.Buffer), NodeTimeout: time.Duration(l.NodeTimeout), MinValidity: time.Duration(l.MinValidity),
-		Retry: retryPolicy(l.Retry), Fencing: l.Fencing,
+		Buffer: time.Duration(l.Buffer), MinValidity: time.Duration(l.MinValidity),
+		NodeTimeout: time.Duration(l.NodeTimeoutFor(l.TTL)), Retry: retryPolicy(l.Retry), Fencing: l.Fencing,
 	}
 	c.Factor, _ = scenario.FactorPPB(l.Factor) // Check has validated it
 	return flawed.New(c)

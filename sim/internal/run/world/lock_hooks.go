@@ -30,5 +30,9 @@ func (Simulator) LacksOutageBudget(lockClock clockwork.Clock) bool {
 	if !ok {
 		part, ok = simhook.Sim.CurrentProcess().(worldPart)
 	}
-	return ok && part.World().Scenario.Lock.Retry.Outage == 0
+	if !ok {
+		return false
+	}
+	l := &part.World().Scenario.Lock
+	return l.Retry.Outage == 0 && !l.DefaultTimeouts
 }
