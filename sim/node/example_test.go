@@ -66,7 +66,8 @@ func ExamplePersistence() {
 			if p.Name() == "c2" {
 				p.Sleep(3 * time.Second)
 			}
-			_, err := p.Lock().TryAcquire(p.Context(), "k", 10*time.Second)
+			lock := p.Lock(redlock.WithRestartWait(0)) // by default, the lock waits until a lost key would have expired
+			_, err := lock.TryAcquire(p.Context(), "k", 10*time.Second)
 			fmt.Printf("persistence %s: %s gets the lock: %v\n", persistence, p.Name(), err == nil)
 		}))
 		if err != nil {

@@ -51,11 +51,11 @@ func TestSetters(t *testing.T) {
 	}
 }
 
-// TestScenariosStateTheirOutageBudget: the budget follows what setters and edits have set. The space still has a saved
+// TestScenariosStateTheirOutageBudget: with VaryLock, the budget follows what setters and edits have set. The space still has a saved
 // failure that states none.
 func TestScenariosStateTheirOutageBudget(t *testing.T) {
 	const ms, second = time.Millisecond, time.Second
-	base := Service().TTL(4*second).Timeouts(100*ms, second)
+	base := Service().VaryLock().TTL(4*second).Timeouts(100*ms, second)
 	for name, c := range map[string]struct {
 		space Space
 		want  time.Duration
