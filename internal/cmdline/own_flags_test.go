@@ -25,7 +25,7 @@ func TestCommandsKeepOwnFlagsAndFilesHideTheirValues(t *testing.T) {
 			`go test -run '^T$' . -rapid.seed=1 -args -legacy=true -db.url=VALUE -seed=VALUE -seed=VALUE`,
 		},
 		{
-			Join(test.RunArgs("/f")...),
+			Join(test.RunArgs("/f", false)...),
 			`run /f --test=T --go=-legacy=true '--go=-db.url=it'\''s secret' --go=-seed=1 --go=-seed=-10`,
 			`run /f --test=T --go=-legacy=true --go=-db.url=VALUE --go=-seed=VALUE --go=-seed=VALUE`,
 		},

@@ -1,5 +1,7 @@
 package replay
 
+// This file is about a command line that begins with a seed, such as "replay -seed 42".
+
 import (
 	"fmt"
 	"regexp"
@@ -7,38 +9,34 @@ import (
 	"strings"
 
 	"driftlock/sim/replay/internal/playback"
+
+	"github.com/spf13/cobra"
 )
 
 var (
-	seedFlag      = regexp.MustCompile(`^--?(rapid\.)?seed(=|$)`)
-	spaceFlag     = regexp.MustCompile(`^--?space(=|$)`)
+	seedFlag      = regexp.MustCompile(`^--?seed(=|$)`)
+	rapidSeedFlag = regexp.MustCompile(`^--?rapid\.seed(=|$)`)
 	seedNumber    = regexp.MustCompile(`^\d+$`)
 	seedWithSpace = regexp.MustCompile(`^[^-:][^:]*:\d+(,|$)`) // such as tame:9, or tune:7,drift=1%
 )
 
+// withImpliedRun puts "run" before a command line that has no command, but flags with --seed among them.
+func withImpliedRun(root *cobra.Command, args []string) []string {
+	isNamed := func(cmd *cobra.Command) bool { return slices.Contains(args, cmd.Name()) }
+	if slices.ContainsFunc(args, seedFlag.MatchString) && strings.HasPrefix(args[0], "-") && !slices.ContainsFunc(root.Commands(), isNamed) {
+		return append([]string{"run"}, args...)
+	}
+	return args
+}
+
 // explainBareSeed returns an error with the command that works if a command line has a seed in place of a command, as
-// "replay 42", "replay -seed 42" and "replay tame:9" do. Otherwise it returns nil.
+// "replay 42" and "replay tame:9" do. Otherwise it returns nil.
 func explainBareSeed(args []string) error {
-	if len(args) == 0 {
-		return nil
+	switch word := args[0]; {
+	case rapidSeedFlag.MatchString(word):
+		return fmt.Errorf("%s: %s", word, playback.AboutRapidsSeed)
+	case seedNumber.MatchString(word), seedWithSpace.MatchString(word):
+		return fmt.Errorf("%s is a seed, not a command.\nTo replay it: %s", word, commandLine(append([]string{"run"}, args...)...))
 	}
-	seed, flags := seedFlag.ReplaceAllString(args[0], ""), args[1:]
-	if seed == "" && len(flags) > 0 {
-		seed, flags = flags[0], flags[1:]
-	}
-	needsRun := func(words ...string) error {
-		command := commandLine(slices.Concat([]string{"run"}, words, flags)...)
-		return fmt.Errorf("%s is a seed, not a command.\nTo replay it: %s", seed, command)
-	}
-	switch {
-	case seedWithSpace.MatchString(seed):
-		return needsRun(seed)
-	case !seedNumber.MatchString(seed):
-		return nil
-	case strings.Contains(args[0], "rapid."):
-		return fmt.Errorf("%s: %s", seed, playback.AboutRapidsSeed)
-	case slices.ContainsFunc(flags, spaceFlag.MatchString):
-		return needsRun("--seed", seed)
-	}
-	return playback.SeedWithoutSpace(seed, flags...)
+	return nil
 }

@@ -26,7 +26,7 @@ const (
 
 var (
 	assignment    = regexp.MustCompile(`^[a-z_]+[.\[][^/=]*=`) // such as lock.factor=0.02
-	laterFailure  = regexp.MustCompile(`\+\d+$`)               // ends the name of a test's second file
+	laterFailure  = regexp.MustCompile(`\+[^/]+$`)             // ends the name of a test's second file
 	notInFailName = regexp.MustCompile(`[^\p{L}\p{Nd}-]`)      // rapid writes _ for these
 )
 

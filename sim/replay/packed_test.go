@@ -3,6 +3,7 @@ package replay
 import (
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -91,9 +92,38 @@ func TestFailureInFullSimulationReplaysFromItsLog(t *testing.T) {
 func TestDamagedPackedScenario(t *testing.T) {
 	word := exchange.Pack(scenario.Plain(2, 3))
 	begin, end := word[:len(word)/2], word[len(word)/2:]
-	for _, args := range []string{begin, begin + " " + end, begin + "… --test=TestShip", "packed:"} {
+	for _, args := range []string{begin, begin + " " + end[1:], begin + "… --test=TestShip", "packed:"} {
 		for _, command := range []string{"run ", "diff ", "shrink "} {
 			expect(t, command+args, 2, "the packed scenario is incomplete or damaged")
+		}
+	}
+}
+
+func TestPackedScenarioMayBeWrapped(t *testing.T) {
+	sc := scenario.Plain(2, 3)
+	word := exchange.Pack(sc)
+	for _, words := range [][]string{{word + "."}, {word[:80], word[80:160], word[160:] + "."}, {word[:80] + "\r\n\t " + word[80:] + " "}} {
+		var out, errs strings.Builder
+		execute(slices.Concat([]string{"run"}, words, []string{"--print"}), &out, &errs)
+		if out.String() != string(sc.AppendJSON(nil)) {
+			t.Errorf("%q gives another scenario:\n%s%s", words, &out, &errs)
+		}
+	}
+}
+
+func TestLinesWorkWithoutTheTool(t *testing.T) {
+	newShop(t)
+	shell(t, "go mod edit -droptool driftlock/cmd/replay -droptool driftlock/cmd/tool/replay")
+	t.Chdir("shop")
+	log := shell(t, "rm -r testdata; ! CI=true ./shop.test -test.run=LoggedProperty")
+	for _, label := range []string{"Replay", "No file"} {
+		line := regexp.MustCompile(label + `: +(DRIFTLOCK_SCENARIO=\S+) go test `).FindStringSubmatch(log)
+		if line == nil {
+			t.Fatalf("the line %q is no go test:\n%s", label, log)
+		}
+		out := shell(t, "! "+line[1]+" ./shop.test -test.run=LoggedProperty; rm -rf testdata")
+		if !strings.Contains(out, loggedFailures["TestLoggedProperty"]) || strings.Contains(out, "Seed:") {
+			t.Errorf("the line %q doesn't replay the failure:\n%s", label, out)
 		}
 	}
 }

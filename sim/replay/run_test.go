@@ -195,6 +195,6 @@ func TestTraceMarksAValidityBeyondTheFormula(t *testing.T) {
 }
 
 func TestSeedOfRapidIsNoSeedOfReplay(t *testing.T) {
-	expect(t, "run 11", 2, "-rapid.seed")
+	expect(t, "run 11 --factor 0.02", 0, "this is handover:11", "that test ran a different scenario")
 	expect(t, "run -rapid.seed=11", 2, "replay cannot use it")
 }

@@ -38,12 +38,19 @@ func Described(o *outcome.Outcome, why *explain.Explanation) scenario.Scenario {
 
 // ForFile returns the scenario of a failure that has not been shrunk, with what it expects.
 func ForFile(o *outcome.Outcome) scenario.Scenario {
-	sc := Described(o, nil)
-	sc.Inputs = o.PinnedInputs()
+	sc := Described(o.With(o.Replayable()), nil)
 	if o.Violation != nil {
 		sc.Expect = &scenario.Expect{Breaks: o.Verdict.Broken()}
 	}
 	return sc
+}
+
+// forPage returns the scenario that the page of a run offers to save. Why may be nil.
+func forPage(o *outcome.Outcome, why *explain.Explanation) scenario.Scenario {
+	if !o.Failed() {
+		return o.Replayable()
+	}
+	return Described(o.With(ForFile(o)), why)
 }
 
 // SavedCause returns the cause that the run's scenario was saved with, with the lines that are struck now, or nil.
@@ -82,7 +89,7 @@ func causeOfOlderFile(o *outcome.Outcome) *scenario.Cause {
 	return saved
 }
 
-const savedCauseNote = "this cause was saved with the file. It may be out of date if the file or the code has changed since."
+const savedCauseNote = "this cause was saved with the file. It may be out of date if the code has changed since."
 
 // NeedsShrinking reports whether a saved failure has failed again, and its test had not finished with it: either its time ran out,
 // or the test was interrupted after it had saved what ForFile returns.

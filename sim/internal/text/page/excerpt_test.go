@@ -20,7 +20,7 @@ func render(t *testing.T, sc scenario.Scenario, opts ...world.Option) (text stri
 		t.Fatal(err)
 	}
 	var b strings.Builder
-	if err := HTML(&b, h, verdict.Check(h), Options{}); err != nil {
+	if err := HTML(&b, h, verdict.Check(h), Options{Scenario: h.Scenario}); err != nil {
 		t.Fatal(err)
 	}
 	if b.Len() >= 5e6 {

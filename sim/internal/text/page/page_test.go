@@ -26,6 +26,7 @@ func write(t *testing.T, w io.Writer, name string, o Options, change func(*scena
 	if err != nil {
 		t.Fatal(err)
 	}
+	o.Scenario = sc
 	return HTML(w, h, verdict.Check(h), o)
 }
 

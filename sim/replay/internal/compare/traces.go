@@ -22,6 +22,8 @@ type TestRun struct {
 	Scenario scenario.Scenario
 	Argv     []string
 	When     string // with which code it has run, if the other run had other code
+
+	Changes []fields.Field // the settings that the test has changed since the other run
 }
 
 // Traces is what "replay diff" prints about two runs of a test.
@@ -48,7 +50,7 @@ func TestRuns(a, b TestRun) (Traces, error) {
 	const before, after = 2, 4 // lines that are shown
 	runs := Pair[TestRun]{a, b}
 	differing, err := fields.Differing(a.Scenario, b.Scenario)
-	t := Traces{Fields: differing}
+	t := Traces{Fields: append(differing, b.Changes...)}
 	t.Runs = each(runs, func(r TestRun) TestVerdict {
 		return TestVerdict{Argv: r.Argv, When: r.When, OK: r.Failure == "", Text: cmp.Or(r.Failure, "no failure in this run")}
 	})

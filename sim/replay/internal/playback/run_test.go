@@ -37,18 +37,15 @@ func TestVerdictComesBeforeTheExplanation(t *testing.T) {
 
 func TestSavedFailureThatPasses(t *testing.T) {
 	for name, c := range map[string]struct {
-		bug      *bool
-		lockedBy bool
-		want     string
+		bug  *bool
+		want string
 	}{
-		"no record":      {bug: new(true), want: "shows a fix only if its test had no workload"},
-		"needs its test": {bug: new(true), lockedBy: true, want: "only that test can show"},
-		"intended":       {bug: new(false), want: "expected to break, but it held"},
-		"unmarked":       {want: "expected to break, but it held"},
+		"saved by a test": {bug: new(true), want: "To check a fix, start the test: Replay:"},
+		"intended":        {bug: new(false), want: "expected to break, but it held"},
+		"unmarked":        {want: "expected to break, but it held"},
 	} {
 		sc := scenario.Plain(2, 3)
-		sc.Expect = &scenario.Expect{Breaks: []scenario.Invariant{scenario.TwoHolders}, Bug: c.bug}
-		sc.CheckedWith.LockedBy = c.lockedBy
+		sc.Name, sc.Expect = "TestShip", &scenario.Expect{Breaks: []scenario.Invariant{scenario.TwoHolders}, Bug: c.bug}
 		r, err := Source{Scenario: sc}.Run()
 		if err != nil {
 			t.Fatal(err)
