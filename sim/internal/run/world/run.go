@@ -232,6 +232,7 @@ func (r *Runner) drive(w *World) (failure error) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done) // a process may end the goroutine
+		defer w.runsDone.Add(1)
 		err = w.driver.Run(func() { w.loop(r.opts.workload) }, w.cleanUp)
 	}()
 	if stuck := w.watchdog.watch(done); stuck != nil {

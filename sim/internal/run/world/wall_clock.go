@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"driftlock/sim/internal/run/cluster"
+	"driftlock/sim/scenario"
 
 	"github.com/jonboulle/clockwork"
 )
@@ -40,6 +41,8 @@ func (p *Process) hasCalledWallClock() bool { return p.w.clockReads.wall.Load()&
 // clock it is from.
 func (p *Process) heldReading(t time.Time) int64 {
 	switch {
+	case t.Sub(wallEpoch(p.w.Scenario.Date)) > scenario.Never/2: // such as the year 9999, whose reading would overflow
+		return scenario.Never
 	case t.Location() == ofClients || isFromWallClock(t) || p.w.onMachines():
 		return p.reading(t)
 	case p.hasCalledWallClock():
