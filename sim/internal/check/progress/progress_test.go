@@ -54,7 +54,7 @@ func TestSpeaksInsideARun(t *testing.T) {
 		time.Sleep(25 * time.Second)
 	},
 		"still searching after 10s: the first run; this run is at 10m of 1h; at least 10m to go",
-		"runs are slow, at about 1m for 1h of simulated time: a goroutine of c1 wakes every 1ms at poll.go:12. Let the test",
+		"runs are slow, at about 1m for 1h of simulated time: a goroutine of c1 wakes every 1ms at poll.go:12. To see what",
 		"still searching after 20s: the first run; this run is at 20m of 1h; at least 10m to go")
 }
 
@@ -88,7 +88,8 @@ func TestNamesTheFrequentRequest(t *testing.T) {
 		}
 	},
 		"still searching after 10s: 6 done; about 2m30s to go",
-		"runs are slow, at about 1.5s for 1h of simulated time: a run sends LLEN jobs 3000 times at poll.go:9.")
+		"runs are slow, at about 1.5s for 1h of simulated time: a run sends LLEN jobs 3000 times at poll.go:9. "+
+			"To see what takes the time, pass -cpuprofile=cpu.out.")
 }
 
 func TestTimeToGoCountsReruns(t *testing.T) {
