@@ -36,6 +36,31 @@ func TestTwoHoldersShowTheWritesOfTheirKey(t *testing.T) {
 	same.fails(t, `Value: the grants to c1 at \S+ and to c2 at 11\S* stored the same value`)
 }
 
+// c1 ignores that its renewal was refused. The rival's many renewals must not push that request out of the list.
+func TestTwoHoldersShowARefusedRenewal(t *testing.T) {
+	t.Parallel()
+	report, _ := reportOf(t, service(), func(p *sim.Process) {
+		rdb := simredis.Client(p, "A")
+		renew := func() { rdb.Eval(p.Context(), heldExtend, []string{"lock"}, p.Client(), 2000) }
+		if p.Client() == "c1" {
+			rdb.SetNX(p.Context(), "lock", "c1", 2*time.Second)
+			p.Sleep(4 * time.Second)
+			renew()
+			p.Sleep(10 * time.Second)
+			stays(time.Second)(p)
+			return
+		}
+		p.Sleep(3 * time.Second)
+		rdb.SetNX(p.Context(), "lock", "c2", 2*time.Second)
+		defer p.Critical("work")()
+		for range 15 {
+			p.Sleep(time.Second)
+			renew()
+		}
+	})
+	report.fails(t, `Writes: .*c1 to A at 4\S* EVAL .* lock c1 2000 → 0 .* … c2 to A`)
+}
+
 func TestPageNamesAReusedValue(t *testing.T) {
 	t.Parallel()
 	o := newJudge(t, overstays(func(*sim.Process) string { return "1" })).Try(service(), judge.How{Inspect: true})
