@@ -43,6 +43,24 @@ func TestPreventNamesNoSetterForWhatIsNoCause(t *testing.T) {
 	})).fails(t, "Cause: c1's INCR .* late", "!Durable")
 }
 
+// The run needs the pause, and both drifts or neither. The code never reads a wall clock.
+func TestCauseBlamesNoWallClockIfTheRunFailsWithoutOffsets(t *testing.T) {
+	t.Parallel()
+	sc := scenario.Plain(3, 0)
+	sc.Drift("c1", 2*clock.Percent)
+	sc.Drift("c2", clock.Percent)
+	sc.Pause("c3", 9*time.Second, 3*time.Second)
+	explained(t, sc, func(p *sim.Process) {
+		early := sim.Shared(p, "woke early", func() *int { return new(int) })
+		if p.Sleep(10 * time.Second); p.TrueTime() < 10*time.Second {
+			*early++
+		}
+		if p.TrueTime() > 11*time.Second {
+			p.Assert("one clock is fast", *early == 1, "%d are", *early)
+		}
+	}).fails(t, "the clock of c1 runs 2 % fast", "!wall clocks")
+}
+
 func TestCauseSaysThatDriftHasMovedAWallClock(t *testing.T) {
 	onMachines(t)
 	sc := service()

@@ -34,6 +34,10 @@ type votedLease struct {
 	timeout         time.Duration // of a request; 0: half of the lease
 	rests           time.Duration // between two requests; 0: a quarter of the lease
 
+	tick            time.Duration // a promise ends at a tick of the voter's clock, so it lasts up to that much less
+	reportsShortest bool          // such a voter reports the least that a promise can last
+	holdsBack       time.Duration // a voter waits so long before a renewal, and the holder counts that time too
+
 	// These are mistakes.
 	countsFromReply bool
 	missesSuspends  bool          // the holder counts on a clock that stops in a suspend
@@ -82,6 +86,14 @@ func (l votedLease) promise(p *sim.Process, to string, now time.Time) {
 	}
 }
 
+// heldBack returns for how long the voters hold back the request of some true time. They grant the first one at once.
+func (l votedLease) heldBack(sent time.Duration) time.Duration {
+	if sent < l.length*3/8 {
+		return 0
+	}
+	return l.holdsBack
+}
+
 // vote grants each request, by sending it back.
 func (l votedLease) vote(p *sim.Process) {
 	now := l.clockOf(p).Now
@@ -92,13 +104,24 @@ func (l votedLease) vote(p *sim.Process) {
 		p.Sleep(l.startsIn)
 	}
 	l.promise(p, "", now().Add(-l.cutsFirstBy))
+	started := now()
 	box := sim.OpenMailbox[time.Duration](p, "votes")
 	for {
 		from, round, err := box.Receive(p.Context())
 		if err != nil {
 			return
 		}
-		l.promise(p, from, now())
+		if wait := l.heldBack(round); wait > 0 {
+			p.Sleep(wait)
+		}
+		switch {
+		case l.reportsShortest:
+			l.promise(p, from, now().Add(-l.tick))
+		case l.tick > 0:
+			l.promise(p, from, started.Add(now().Sub(started).Truncate(l.tick)))
+		default:
+			l.promise(p, from, now())
+		}
 		box.Send(from, round)
 	}
 }
@@ -112,18 +135,17 @@ func (l votedLease) hold(p *sim.Process) {
 	leave := func() {}
 	defer func() { leave() }()
 	for p.Sleep(cmp.Or(l.rests, l.length/4)) == nil {
-		began := clk.Now()
+		began, wait := clk.Now(), l.heldBack(p.TrueTime())
 		if !l.ask(p) {
 			continue
 		}
 		if l.countsFromReply {
 			began = clk.Now()
 		}
-		until := began.Add(l.length - l.allowance)
+		until := began.Add(wait + l.length - l.allowance)
 		switch {
 		case !clk.Now().Before(until):
 		case l.usesHolds:
-			p.Drops("leader") // the last lease may be over
 			p.Holds("leader", until)
 		default:
 			if expiry == nil || !expiry.Stop() {

@@ -18,6 +18,8 @@ type Ledger struct {
 	Explored int `json:"explored,omitzero"` // calm runs with other inputs
 
 	Lifted bool `json:"lifted,omitzero"` // the search has gone beyond its caps
+
+	HasSkew bool `json:"skew_is_set,omitzero"` // its space has a Skew, which may end the drift within a lease
 }
 
 // An Entry is one target of a search.
@@ -183,6 +185,7 @@ func (l *Ledger) Check() error {
 func (l *Ledger) Join(other *Ledger) {
 	l.Explored += other.Explored
 	l.Lifted = l.Lifted || other.Lifted
+	l.HasSkew = l.HasSkew || other.HasSkew
 	if len(other.Plans) > len(l.Plans) {
 		l.Plans = other.Plans
 	}
