@@ -9,6 +9,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim"
+	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 	"driftlock/sim/tune"
 	"driftlock/sim/tune/grid"
@@ -71,3 +72,29 @@ func sweep(t *testing.T) *grid.Grid {
 }
 
 func TestSweep(t *testing.T) { fmt.Print(sweep(t)) }
+
+func TestProgressInPartition(t *testing.T) {
+	sc := scenario.Plain(3, 0)
+	sc.Partition([]string{"c1"}, []string{"c2", "c3"}, 10*time.Second, 0) // it never heals
+	simtest.Run(t, nil, sc, func(p *sim.Process) {
+		elected := sim.Shared(p, "last election", func() *time.Duration { return new(time.Duration) })
+		p.Cleanup(func() {
+			p.Assert("the majority elects a leader", *elected > 10*time.Second, "the last election was at %v", *elected)
+		})
+		runPeer(p, func() { *elected = p.TrueTime() })
+	})
+}
+
+// runPeer runs a peer that calls onElected at the start of each of its terms.
+func runPeer(p *sim.Process, onElected func()) {
+	peer := &Peer{
+		Name:      p.Client(),
+		Peers:     p.Peers(),
+		Clock:     p.Clock(),
+		Transport: sim.OpenMailbox[Message](p, "election"),
+		Disk:      new(Disk),
+		OnPromise: func(string, time.Time) {},
+		Lead:      func(context.Context) { onElected() },
+	}
+	peer.Run(p.Context())
+}
