@@ -16,18 +16,18 @@ func TestCallVisitsOnlyTheFaultsThatWaitForIt(t *testing.T) {
 		"time":  func(i int) scenario.Aimed { return scenario.Aimed{From: clock.Duration(i)} },
 		"key":   func(i int) scenario.Aimed { return scenario.Aimed{Key: string(rune('a' + i))} },
 	} {
-		aims := make([]aim, n)
-		for i := range aims {
-			aims[i] = aim{Aimed: nth(i), kind: fault.Aimed(scenario.LateReply)}
+		faults := make([]aimedFault, n)
+		for i := range faults {
+			faults[i] = aimedFault{Aimed: nth(i), kind: fault.Aimed(scenario.LateReply)}
 		}
-		x := newAimIndex(aims)
-		for i, a := range aims {
+		x := newFaultIndex(faults)
+		for i, a := range faults {
 			groups := x.active(callPattern{key: a.Key}, int64(i))
 			if len(groups) != 1 || groups[0] != a.group || len(a.group.byNth[a.Nth]) != 1 {
 				t.Fatalf("%s: call %d visits %d groups, want only that of its fault", name, i, len(groups))
 			}
 			a.group.waiting--
-			a.group.struckAt = int64(i)
+			a.group.injectedAt = int64(i)
 		}
 	}
 }

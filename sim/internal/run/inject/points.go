@@ -14,166 +14,175 @@ import (
 	"driftlock/sim/internal/run/world"
 )
 
-// This file strikes the places where code reads the clock or locks a mutex with the scenario's aimed faults.
+// This file injects aimed faults in the middle of a program's code, at the points where the code reads the clock or locks a
+// mutex. Simulated code takes no time, so without these faults nothing could happen between two of its lines:
+//
+//	if cache.get(key) == nil {   // locks and unlocks a mutex
+//		cache.put(key, load())   // a preemption at this Lock lets a second goroutine find the cache empty too
+//	}
+//
+// In full simulation, the scheduler asks a program's watcher at each such point whether the goroutine is preempted, and whether
+// the clock ticks. The search learns of the points from a survey: a run in which the watcher records each *visit* of a point
+// at which another goroutine of the program could have run.
 
-// A watcher does so for one program.
+// A watcher follows the code of one program. It implements callsite.Watcher.
 type watcher struct {
-	*Striker
-	client *cluster.Client
-	own    []int // the numbers of its faults
+	injector *Injector
+	world    *world.World
+	client   *cluster.Client
+	faults   []*aimedFault // that wait for a point in this program
 
 	counts map[visitKey]visitCount
 
-	// uncontended are the visits of one instant, which a survey notes if another goroutine wakes at that instant.
+	// uncontended are the visits of one instant at which no other goroutine was ready. A survey records them after all if
+	// another goroutine wakes at that instant.
 	uncontended []notes.Visit
 }
 
+// maxUncontended bounds the memory of a survey whose code locks a mutex in a long loop.
+const maxUncontended = 1000
+
+// A visitKey names a point, such as a call of Mutex.Lock in cache.put.
 type visitKey struct{ call, function string }
 
-// A visitCount is that of the last instant with a visit.
+// A visitCount counts the visits of a point at the last instant that had one. A fault with From set to from, and Nth set to n,
+// would hit the latest of them.
 type visitCount struct {
 	at, from int64
 	n        int
 }
 
-// maxUncontended bounds the visits that a watcher remembers of one instant.
-const maxUncontended = 1000
-
-// Watcher returns the watcher of a program, or nil if it needs none.
-func (s *Striker) Watcher(c *cluster.Client) callsite.Watcher {
-	x := &watcher{Striker: s, client: c, counts: map[visitKey]visitCount{}}
-	for i, a := range s.aims {
-		if a.kind.InCode() && a.On == c.Conf.Name {
-			x.own = append(x.own, i)
+// Watcher returns the watcher of a program, or nil if the program needs none.
+func (in *Injector) Watcher(c *cluster.Client) callsite.Watcher {
+	if c.Conf.Store != "" || c.Conf.User { // databases and simulated users are not under test
+		return nil
+	}
+	x := &watcher{injector: in, world: in.world, client: c, counts: map[visitKey]visitCount{}}
+	for i := range in.faults {
+		if f := &in.faults[i]; f.kind.InCode() && f.On == c.Conf.Name {
+			x.faults = append(x.faults, f)
 		}
 	}
-	isNeeded := len(x.own) > 0 || s.w.Mode().Survey
-	isUnderTest := c.Conf.Store == "" && !c.Conf.User
-	if !isNeeded || !isUnderTest {
+	if len(x.faults) == 0 && !in.world.Mode().Survey {
 		return nil
 	}
 	return x
 }
 
-// IsActive implements callsite.Watcher.
+// IsActive reports whether the scheduler must ask about a call. Finding the point of a call takes a stack trace.
 func (x *watcher) IsActive(call string) bool {
-	if x.w.IsOver() || x.w.Now >= rules.CalmFrom(&x.w.Scenario) {
+	if x.world.IsOver() || x.world.Now >= rules.CalmFrom(&x.world.Scenario) {
 		return false
 	}
-	return x.w.Mode().Survey || slices.ContainsFunc(x.own, func(i int) bool {
-		return x.isDue(i) && (call == fault.AtClock || x.aims[i].kind.Victim == fault.Goroutine)
+	if x.world.Mode().Survey {
+		return true
+	}
+	return slices.ContainsFunc(x.faults, func(f *aimedFault) bool {
+		return x.isDue(f) && (call == fault.AtClock || f.kind.Victim == fault.Goroutine)
 	})
 }
 
-// Place implements callsite.Watcher.
-func (x *watcher) Place() callsite.Place { return x.places.OfHook() }
+// Place returns the call site at which the scheduler has been entered.
+func (x *watcher) Place() callsite.Place { return x.injector.sites.OfHook() }
 
-// isDue reports whether a fault waits for a place. A preemption strikes once, and a clock goes on ticking.
-func (x *watcher) isDue(i int) bool {
-	a := &x.aims[i]
-	return int64(a.From) <= x.w.Now && (a.struckAt < 0 || a.kind.Victim == fault.Readings)
-}
-
-func (x *watcher) waitsAt(i int, victim fault.Victim, at callsite.Point) bool {
-	a := &x.aims[i]
-	if a.kind.Victim != victim || !x.isDue(i) {
+// isDue reports whether a fault waits for a point now. A preemption happens once, but a clock goes on ticking.
+func (x *watcher) isDue(f *aimedFault) bool {
+	if x.world.Now < int64(f.From) {
 		return false
 	}
-	// An empty call or key matches any. The key names a function.
-	matchesCall := a.Call == "" || a.Call == at.Call
-	return matchesCall && (a.Key == "" || at.IsIn(a.Key))
+	return !f.wasInjected() || f.kind.Victim == fault.Readings
 }
 
-// Preempts implements callsite.Watcher.
+// waitsAt reports whether a fault waits for this point now. The fault's Key names a function. An empty Call or Key matches any.
+func (x *watcher) waitsAt(f *aimedFault, at callsite.Point) bool {
+	matchesCall := f.Call == "" || f.Call == at.Call
+	return x.isDue(f) && matchesCall && (f.Key == "" || at.IsIn(f.Key))
+}
+
+// Preempts reports whether the calling goroutine must let the others run first. Contended says that another one is ready.
 func (x *watcher) Preempts(at callsite.Point, contended bool) (preempts bool) {
-	v := x.count(at)
-	if x.w.Mode().Survey {
-		x.survey(v, contended)
+	visit := x.count(at)
+	if x.world.Mode().Survey {
+		x.survey(visit, contended)
 	}
-	if slices.Contains(x.w.Mode().Spared, at.Function) {
+	if slices.Contains(x.world.Mode().Spared, at.Function) {
 		return false
 	}
-	for _, i := range x.own {
-		if x.waitsAt(i, fault.Goroutine, at) && !x.aims[i].skips(world.AllServers) {
-			x.strikeAt(i, v)
+	for _, f := range x.faults {
+		if f.kind.Victim == fault.Goroutine && x.waitsAt(f, at) && f.countIsReached() {
+			x.recordInjection(f, visit)
 			preempts = true
 		}
 	}
 	return preempts
 }
 
-// ReadsClock implements callsite.Watcher.
-func (x *watcher) ReadsClock() { x.w.NoteWallRead(x.client) }
+// ReadsClock records that the code reads the wall clock.
+func (x *watcher) ReadsClock() { x.world.NoteWallRead(x.client) }
 
-// Ticks implements callsite.Watcher.
+// Ticks reports whether the clock must advance for this reading, so that two readings in a row differ.
 func (x *watcher) Ticks(at callsite.Point) (ticks bool) {
-	for _, i := range x.own {
-		if x.waitsAt(i, fault.Readings, at) {
-			x.strikeAt(i, notes.Visit{Point: at, Client: x.client.ID, At: x.w.Now})
+	for _, f := range x.faults {
+		if f.kind.Victim == fault.Readings && x.waitsAt(f, at) {
+			x.recordInjection(f, notes.Visit{Point: at, Client: x.client.ID, At: x.world.Now})
 			ticks = true
 		}
 	}
 	return ticks
 }
 
-func (x *watcher) strikeAt(i int, v notes.Visit) {
-	a := &x.aims[i]
-	x.w.Rules().Notes.AddStruck(i, v)
-	if a.struckAt >= 0 {
+// recordInjection adds each visit that a fault hits to the notes, and the first one to the history.
+func (x *watcher) recordInjection(f *aimedFault, visit notes.Visit) {
+	x.world.Rules().Notes.AddStruck(f.position, visit)
+	if f.wasInjected() {
 		return
 	}
-	if a.kind.Victim == fault.Readings && a.Key == "" { // it is not about this place
-		v.Point = callsite.Point{}
+	if f.kind.Victim == fault.Readings && f.Key == "" { // the clock ticks everywhere, so the history names no point
+		visit.Point = callsite.Point{}
 	}
-	x.noteStrike(i, &history.Call{Name: v.Call, Key: cmp.Or(a.Key, v.Function), Site: v.Line}, calllog.NoStack)
+	call := history.Call{Name: visit.Call, Key: cmp.Or(f.Key, visit.Function), Site: visit.Line}
+	x.injector.recordInjection(f, &call, calllog.NoStack)
 }
 
-// count returns a visit with what tells it from all others.
+// count counts a visit of a point, and returns the From and Nth with which a fault would hit that visit.
 func (x *watcher) count(at callsite.Point) notes.Visit {
-	now, key := x.w.Now, visitKey{at.Call, at.Function}
-	c, known := x.counts[key]
+	now, key := x.world.Now, visitKey{at.Call, at.Function}
+	count, isKnown := x.counts[key]
+	isRestarted := x.client.Slot != x.client.ID
 	switch {
-	case known && c.at == now:
-	case !x.w.Mode().Survey || x.client.Slot != x.client.ID: // it has not seen all earlier visits
-		c = visitCount{at: now, from: now}
-	case known:
-		c = visitCount{at: now, from: (c.at + now + 1) / 2} // halfway, so that shrinking may shift both
+	case isKnown && count.at == now:
+	case !x.world.Mode().Survey || isRestarted: // the watcher has not seen all earlier visits
+		count = visitCount{at: now, from: now}
+	case isKnown:
+		count = visitCount{at: now, from: (count.at + now + 1) / 2} // halfway, so that shrinking may shift both visits
 	default:
-		c = visitCount{at: now}
+		count = visitCount{at: now}
 	}
-	c.n++
-	x.counts[key] = c
-	return notes.Visit{Point: at, Client: x.client.ID, At: now, From: c.from, Nth: c.n}
+	count.n++
+	x.counts[key] = count
+	return notes.Visit{Point: at, Client: x.client.ID, At: now, From: count.from, Nth: count.n}
 }
 
-func (x *watcher) survey(v notes.Visit, contended bool) {
+func (x *watcher) survey(visit notes.Visit, contended bool) {
 	x.forgetEarlierInstant()
 	if contended {
-		x.w.Rules().Notes.AddContended(v)
+		x.world.Rules().Notes.AddContended(visit)
 	} else if len(x.uncontended) < maxUncontended {
-		x.uncontended = append(x.uncontended, v)
+		x.uncontended = append(x.uncontended, visit)
 	}
 }
 
-// Wakes implements callsite.Watcher.
+// Wakes is called when a goroutine of the program becomes ready. It could have overtaken the visits of this instant.
 func (x *watcher) Wakes() {
 	x.forgetEarlierInstant()
-	for _, v := range x.uncontended {
-		x.w.Rules().Notes.AddContended(v)
+	for _, visit := range x.uncontended {
+		x.world.Rules().Notes.AddContended(visit)
 	}
 	x.uncontended = x.uncontended[:0]
 }
 
 func (x *watcher) forgetEarlierInstant() {
-	if len(x.uncontended) > 0 && x.uncontended[0].At != x.w.Now {
+	if len(x.uncontended) > 0 && x.uncontended[0].At != x.world.Now {
 		x.uncontended = x.uncontended[:0]
 	}
-}
-
-// isPreempted reports whether a goroutine of a client may be preempted now.
-func (s *Striker) isPreempted(c *cluster.Client) bool {
-	return slices.ContainsFunc(s.unsent, func(i int) bool {
-		a := &s.aims[i]
-		return a.kind.Victim == fault.Goroutine && a.struckAt == s.w.Now && a.On == c.Conf.Name
-	})
 }

@@ -1,13 +1,6 @@
 package world
 
-import (
-	"context"
-	"slices"
-
-	"driftlock/sim/internal/base/lockop"
-	"driftlock/sim/internal/run/callsite"
-	"driftlock/sim/internal/run/history"
-)
+import "slices"
 
 // This file pairs each write to a resource with the read that it is based on, so that the verdict can find lost updates.
 //
@@ -17,137 +10,97 @@ import (
 // The code does not say which read it means. Usually it is the last read of the writing goroutine. But one goroutine may
 // read and another write, and a handler on a host may do either for the client that has sent it a request.
 
-// serving returns the request that the calling goroutine is handling, or nil. If that request came through proxies, it
-// returns the original one. A sender counts as a proxy if it was handling a request itself, and has never used a lock.
-func (w *World) serving(ctx context.Context) *Request {
-	r := w.driver.Serving(ctx)
-	for r != nil && r.For != nil && !w.hasLocked(r.From.client.ID) {
-		r = r.For
-	}
-	return r
-}
+// A readLog has the successful reads of a run, the oldest first. It lists each read under several readers.
+type readLog map[reader][]*read
 
-// lockers are the clients that have used a lock so far.
-type lockers struct {
-	clients uint64 // a bit for each
-	events  int    // how much of the history has been searched
-}
-
-// hasLocked reports whether a client has used a lock so far.
-func (w *World) hasLocked(client int) bool {
-	l, h := &w.resources.lockers, &w.History
-	for ; l.events < h.Len(); l.events++ {
-		if e := &h.All[l.events]; w.usesLock(e) {
-			l.clients |= 1 << e.Client
-		}
-	}
-	return l.clients>>client&1 == 1
-}
-
-// usesLock reports whether an event shows that its client uses a lock.
-func (w *World) usesLock(e *history.Event) bool {
-	switch h := &w.History; e.Kind {
-	case history.Wanted, history.Granted:
-		return true
-	case history.Entered: // a critical section implies a lock, but one on a host may only check the lock of its callers
-		return !h.Scenario.Clients[e.Client].Host
-	case history.Executed:
-		return e.Client >= 0 && lockop.Acquires(e.Op) && w.rules.IsLockKey(h.Text(e.Key))
-	}
-	return false
-}
-
-// A reader is the key under which reads are listed: a resource, and one goroutine or all goroutines of a process.
+// A reader is a resource, and one goroutine or all goroutines of a process.
 type reader struct {
 	resource  string
-	p         *Process
+	process   *Process
 	goroutine string // "": any
+}
+
+// anyGoroutine returns the reader that stands for all goroutines of the same process.
+func (r reader) anyGoroutine() reader { return reader{r.resource, r.process, ""} }
+
+// sender returns the reader of the same resource that has sent a request.
+func (r reader) sender(request *Request) reader {
+	return reader{r.resource, request.From, request.Goroutine}
 }
 
 // A read is one successful read of a resource.
 type read struct {
-	step     int      // of its event
+	step     int      // of its event in the history
 	request  *Request // that its goroutine was handling, or nil
-	used     bool     // a write has been paired with it
-	repeated bool     // its goroutine has read again for the same request, so it is out of date
+	isPaired bool     // with a write
+	isStale  bool     // its goroutine has read again for the same request
 }
 
-// noteRead remembers a read whose event is about to be recorded. It lists the read under the calling goroutine and its
-// process. A handler's read is also listed under the sender of the request, which gets the value in the reply.
-func (r *Resource) noteRead(request *Request) {
-	w, own := r.p.w, reader{r.name, r.p, callsite.Goroutine()}
-	if w.resources.reads == nil {
-		w.resources.reads = map[reader][]*read{}
+// add records a read by a goroutine that is handling a request, or none if that is nil. A handler's read is also listed under
+// the sender of the request, which gets the value in the reply.
+func (log readLog) add(by reader, request *Request, step int) {
+	if previous := log.latest(by, anyRead); previous != nil && previous.request == request {
+		previous.isStale = true
 	}
-	if earlier := w.resources.reads[own]; len(earlier) > 0 && earlier[len(earlier)-1].request == request {
-		earlier[len(earlier)-1].repeated = true
-	}
-	readers := []reader{own, {r.name, r.p, ""}}
+	readers := []reader{by, by.anyGoroutine()}
 	if request != nil {
-		readers = append(readers, reader{r.name, request.From, request.Goroutine}, reader{r.name, request.From, ""})
+		readers = append(readers, by.sender(request), by.sender(request).anyGoroutine())
 	}
-	latest := &read{step: w.History.Len() + 1, request: request}
-	for _, who := range readers {
-		w.resources.reads[who] = append(w.resources.reads[who], latest)
+	added := &read{step: step, request: request}
+	for _, r := range readers {
+		log[r] = append(log[r], added)
 	}
 }
 
-// takeRead pairs a write of the calling goroutine with a read, and returns the step of that read. It returns 0 if there is
-// none, or if an earlier write has taken it.
-func (r *Resource) takeRead(request *Request) (step uint32) {
-	if len(r.p.w.resources.reads) == 0 {
+// pair pairs a goroutine's write with a read, and returns the step of that read. It returns 0 if there is no such read, or if
+// an earlier write has been paired with it.
+func (log readLog) pair(writer reader, request *Request) (step uint32) {
+	found := log.basis(writer, request)
+	if found == nil || found.isPaired {
 		return 0
 	}
-	found := r.basis(request)
-	if found == nil || found.used {
-		return 0
-	}
-	found.used = true
+	found.isPaired = true
 	return uint32(found.step)
 }
 
-// basis returns the read that a write of the calling goroutine is most likely based on, or nil. Request is the one that
-// the goroutine is handling, if any.
-func (r *Resource) basis(request *Request) *read {
-	reads := r.p.w.resources.reads
-	var own *read
-	if list := reads[reader{r.name, r.p, callsite.Goroutine()}]; len(list) > 0 {
-		own = list[len(list)-1]
-	}
+// basis returns the read that a write is most likely based on, or nil. Request is the one that the writer is handling, if any.
+func (log readLog) basis(writer reader, request *Request) *read {
 	// The goroutine's own last read comes first. But a handler serves one request after another, so its read for another
-	// request does not count, provided that we know which goroutine has sent this one.
+	// request does not count, provided that we know which goroutine has sent this request.
 	knowsSender := request != nil && request.Goroutine != ""
-	if own != nil && (own.request == request || !knowsSender) {
+	if own := log.latest(writer, anyRead); own != nil && (own.request == request || !knowsSender) {
 		return own
 	}
+
 	// Another goroutine of the process may have read the value, and handed it over.
-	if handedOver := r.unused(request); handedOver != nil || request == nil {
+	process := writer.anyGoroutine()
+	isFree := func(r *read) bool { return r.request == request && !r.isPaired && !r.isStale }
+	if request == nil {
+		// Drop the reads that can never match again, so that the search stays short.
+		log[process] = slices.DeleteFunc(log[process], func(r *read) bool { return r.request == nil && !isFree(r) })
+		return log.latest(process, isFree)
+	}
+	if handedOver := log.latest(process, isFree); handedOver != nil {
 		return handedOver
 	}
+
 	// Or the sender has read the value, and put it into its request. What it has read after sending does not count.
-	earlier := func(x *read) bool { return x.step < request.Step }
-	if x := last(reads[reader{r.name, request.From, request.Goroutine}], earlier); x != nil {
-		return x
+	sender := writer.sender(request)
+	isBeforeRequest := func(r *read) bool { return r.step < request.Step }
+	if sent := log.latest(sender, isBeforeRequest); sent != nil {
+		return sent
 	}
-	return last(reads[reader{r.name, request.From, ""}], earlier)
+	return log.latest(sender.anyGoroutine(), isBeforeRequest)
 }
 
-// unused returns the process's latest read that is neither paired nor out of date, or nil. The read must have been made
-// for the given request or, if that is nil, for none.
-func (r *Resource) unused(request *Request) *read {
-	reads, all := r.p.w.resources.reads, reader{r.name, r.p, ""}
-	if list, ok := reads[all]; ok && request == nil { // drop the reads that can never match, so that the search stays short
-		reads[all] = slices.DeleteFunc(list, func(x *read) bool { return x.request == nil && (x.used || x.repeated) })
-	}
-	return last(reads[all], func(x *read) bool { return x.request == request && !x.used && !x.repeated })
-}
-
-// last returns the latest of some reads that meets a condition, or nil.
-func last(reads []*read, is func(*read) bool) *read {
-	for _, x := range slices.Backward(reads) {
-		if is(x) {
-			return x
+// latest returns a reader's last read that meets a condition, or nil.
+func (log readLog) latest(by reader, meets func(*read) bool) *read {
+	for _, r := range slices.Backward(log[by]) {
+		if meets(r) {
+			return r
 		}
 	}
 	return nil
 }
+
+func anyRead(*read) bool { return true }

@@ -30,7 +30,7 @@ type options struct {
 	locker   func(p *Process) redlock.Locker
 	panics   []func(Panic)
 	driver   func(w *World) Driver
-	striker  func(w *World) Striker
+	injector func(w *World) Injector
 	rules    config.Config
 	most     int           // events
 	patience time.Duration // stuckAfter, except in tests
@@ -115,8 +115,8 @@ type Runner struct {
 }
 
 // NewRunner returns a Runner whose worlds get these parts. [DrivenBy] replaces the driver. Package runner calls it.
-func NewRunner(driver func(*World) Driver, striker func(*World) Striker, opts ...Option) *Runner {
-	r := &Runner{opts: options{driver: driver, striker: striker, most: MaxEvents, patience: stuckAfter}}
+func NewRunner(driver func(*World) Driver, injector func(*World) Injector, opts ...Option) *Runner {
+	r := &Runner{opts: options{driver: driver, injector: injector, most: MaxEvents, patience: stuckAfter}}
 	for _, f := range opts {
 		f(&r.opts)
 	}
@@ -201,7 +201,7 @@ func (r *Runner) newWorld() *World {
 	w.resources.fences, w.rules.RedlockOwners = map[string]uint64{}, new(sync.Map)
 	w.beliefs = belief.NewTracker(w.Cluster)
 	w.driver = withDefaults(r.opts.driver(w))
-	w.CallLog, w.striker = calllog.New(), r.opts.striker(w)
+	w.CallLog, w.injector = calllog.New(), r.opts.injector(w)
 	w.watchdog.patience, w.watchdog.interrupt = r.opts.patience, w.interruptIfAsked
 	w.watchdog.advice = w.ifClockBlocks
 	w.watchdog.sleepIsReal = w.onCoroutines() && !r.Steps()

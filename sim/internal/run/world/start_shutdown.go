@@ -26,15 +26,14 @@ type program struct {
 // programs has the programs of all clients, and what it takes to start them again.
 type programs struct {
 	workload   func(*scenario.Client) Workload
-	bySlot     []program        // by the Slot of their client
-	downs      []int            // how often the program of each client was ended
-	backoffs   []clock.Duration // the last of each client
-	supervised int              // how often the supervisor has started a program again
+	bySlot     []program // by the Slot of their client
+	downs      []int     // how often the program of each client was ended
+	supervisor supervisor
 }
 
 func (ps *programs) reset(clients int) {
 	ps.bySlot, ps.downs = make([]program, clients), make([]int, clients)
-	ps.backoffs, ps.supervised = append(ps.backoffs[:0], make([]clock.Duration, clients)...), 0
+	ps.supervisor.reset(clients)
 }
 
 // errShutdown is the cause of the contexts of a client that is shut down.

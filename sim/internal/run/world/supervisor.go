@@ -14,15 +14,61 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file is the supervisor of programs that end by themselves: it starts them again, with backoff.
+// This file starts a program again that has ended by itself, as systemd or Kubernetes would. Say that a replica calls log.Fatal
+// whenever it can't reach Redis, and that Redis is down from 10s to 16s:
+//
+//	10s  the program exits, and is started again after 1s
+//	11s  it exits again, and the backoff doubles to 2s
+//	13s  it exits again, and the backoff doubles to 4s
+//	17s  it starts, and keeps running
+//
+// Such an exit is no failure. But in a scenario without any fault, nothing excuses it, and the run fails.
 
 const (
+	// These are of the size that process supervisors use.
 	firstBackoff   = clock.Duration(time.Second)
 	longestBackoff = clock.Duration(5 * time.Minute)
 	healthyAfter   = int64(time.Minute) // a program that has run for so long gets the first backoff again
 
-	maxPrograms = 254 // the queue has 8 bits for them, and the checks need one
+	maxPrograms = 254 // in one run. The event queue has 8 bits for a program's number, and the checks need one number
 )
+
+// A supervisor decides when the programs of one run start again.
+type supervisor struct {
+	backoffs []clock.Duration // the last of each client
+	restarts int              // of all clients
+}
+
+func (s *supervisor) reset(clients int) {
+	s.backoffs, s.restarts = append(s.backoffs[:0], make([]clock.Duration, clients)...), 0
+}
+
+// hasRoom reports whether another program may start, beside those that the scenario's own faults may start.
+func (s *supervisor) hasRoom(sc *scenario.Scenario) bool {
+	const mostRestarts = 128 // that a scenario may have
+	planned := len(sc.Clients) + min(len(sc.Faults)+len(sc.Aimed), mostRestarts)
+	return planned+s.restarts < maxPrograms
+}
+
+// restart returns after how long a client starts again whose program has run from began until now. Recovery is the time at
+// which the scenario's faults are over. All three are true times.
+func (s *supervisor) restart(client int, began, now, recovery int64) clock.Duration {
+	s.restarts++
+	backoff := min(max(2*s.backoffs[client], firstBackoff), longestBackoff)
+
+	// A backoff that has grown during the faults must not hold up the recovery. So it starts afresh when the recovery
+	// period begins, and an earlier one ends there.
+	ranIntoRecovery := began <= recovery && recovery <= now
+	wasHealthy := now-began >= healthyAfter
+	if wasHealthy || ranIntoRecovery {
+		backoff = firstBackoff
+	}
+	s.backoffs[client] = backoff
+	if now < recovery {
+		return min(backoff, clock.Duration(recovery-now))
+	}
+	return backoff
+}
 
 // Quit ends a program that has exited, or that a signal has ended. It is for a Driver.
 func (w *World) Quit(c *cluster.Client, exit Exit) {
@@ -30,49 +76,23 @@ func (w *World) Quit(c *cluster.Client, exit Exit) {
 		c.Stop()
 		return
 	}
-	program := &w.programs.bySlot[c.Slot]
+	program, supervisor := &w.programs.bySlot[c.Slot], &w.programs.supervisor
 	switch wasAsked := program.stopping || w.ending.over.Load(); {
 	case wasAsked: // a shutdown has its own plan for the restart, and nothing starts after the end of the run
 	case exit.Failed && isFaultless(&w.Scenario): // no fault can have caused the failure, so it is a bug
 		w.Failed(c, nil, simerr.Exit(exit.How), exit.Stack)
 		return
-	case w.plannedPrograms()+w.programs.supervised >= maxPrograms:
+	case !supervisor.hasRoom(&w.Scenario):
 		w.abort(fmt.Errorf("%w: programs have exited and were started again %d times; give the space a shorter Length",
-			ErrTooLong, w.programs.supervised))
+			ErrTooLong, supervisor.restarts))
 		return
 	default:
-		w.programs.supervised++
 		if exit.Failed {
 			w.rules.Notes.AddExit(c.ID, exit.How)
 		}
-		program.restart = w.backoff(c.ID, program.began)
+		program.restart = supervisor.restart(c.ID, program.began, w.Now, rules.CalmFrom(&w.Scenario))
 	}
 	w.exit(c, history.Event{Kind: history.Ended, Value: 1, Note: w.History.Number("its program " + exit.How)})
-}
-
-// plannedPrograms returns how many the scenario itself may start.
-func (w *World) plannedPrograms() int {
-	const mostRestarts = 128 // that a scenario may have
-	return len(w.Scenario.Clients) + min(len(w.Scenario.Faults)+len(w.Scenario.Aimed), mostRestarts)
-}
-
-// backoff returns after how long a client starts again, whose last program began at some true time.
-func (w *World) backoff(id int, began int64) clock.Duration {
-	next := min(max(2*w.programs.backoffs[id], firstBackoff), longestBackoff)
-
-	// A backoff that has grown during the faults must not hold up the recovery. So it starts afresh when the recovery
-	// period begins, and an earlier one ends there.
-	recovery := rules.CalmFrom(&w.Scenario)
-	ranIntoRecovery := began <= recovery && recovery <= w.Now
-	wasHealthy := w.Now-began >= healthyAfter
-	if wasHealthy || ranIntoRecovery {
-		next = firstBackoff
-	}
-	w.programs.backoffs[id] = next
-	if w.Now < recovery {
-		return min(next, clock.Duration(recovery-w.Now))
-	}
-	return next
 }
 
 // isFaultless reports whether a program has no excuse to exit: all machines start together with clocks that agree, and
@@ -82,6 +102,7 @@ func isFaultless(sc *scenario.Scenario) bool {
 	if len(sc.Faults)+len(sc.Aimed)+len(n.Cuts)+len(n.Rules)+len(n.Paths) > 0 {
 		return false
 	}
+	// No sensible timeout is as short as this. Spaces scale their delays with the TTL, so the limit does too.
 	fast := max(clock.Duration(50*time.Millisecond), sc.Lock.TTL/10_000)
 	if !deliversWithin(n.Request, fast) || !deliversWithin(n.Reply, fast) {
 		return false

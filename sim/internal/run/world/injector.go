@@ -8,8 +8,8 @@ import (
 	"driftlock/sim/internal/run/history"
 )
 
-// A Striker injects the aimed faults of a world's scenario. Package strike implements it.
-type Striker interface {
+// An Injector injects the aimed faults of a world's scenario. Package inject implements it.
+type Injector interface {
 	// Reset is called before each run.
 	Reset()
 
@@ -22,8 +22,8 @@ type Striker interface {
 // AllServers stands for the server of a call that goes to each, or to none.
 const AllServers = -1
 
-// Striker returns the world's Striker.
-func (w *World) Striker() Striker { return w.striker }
+// Injector returns the world's Injector.
+func (w *World) Injector() Injector { return w.injector }
 
 // IsWriting reports whether a program has begun a write that must not be paused.
 func (w *World) IsWriting(c *cluster.Client) bool {
