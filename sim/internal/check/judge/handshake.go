@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/scenario"
@@ -20,7 +19,8 @@ func wasFailure(sc *scenario.Scenario) bool {
 // A pause before the reply to an acquire begins as soon as the call has sent something. If the lock had a connection when
 // the file was saved, that was its SET. If it has to dial in this run, the pause is over before the key exists. The file
 // does not tell which it was, so it runs as it is first.
-func (j Judge) pausedAfterHandshake(o *outcome.Outcome) (variants []scenario.Scenario) {
+func (n nearMiss) pausedAfterHandshake() (variants []scenario.Scenario) {
+	o := n.run
 	expectsPass := o.Scenario.Expect != nil && o.Scenario.Expect.OK
 	if !wasFailure(&o.Scenario) || expectsPass || o.IsAccepted() {
 		return nil

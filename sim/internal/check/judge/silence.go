@@ -14,12 +14,20 @@ import (
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/callsite"
 	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/notes"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/scenario"
 )
 
-// This file judges the runs in which a connection goes silent for good.
+// This file judges the runs in which a connection goes silent for good, as when a firewall forgets it. No error arrives, so a
+// call without a deadline waits forever, and the report advises:
+//
+//	give the call "BLPOP jobs 0" at worker.go:31 a deadline: it has none that ends a wait on its connection, which was still
+//	open after 13m. go-redis needs a ReadTimeout or ContextTimeoutEnabled, and a subscription ReceiveTimeout
+//
+// The aimed search tries such a silence even if the space lacks With("silence"). That silence is called unasked, and a test can
+// allow the failures that it causes.
 
 func hasSilence(sc *scenario.Scenario) bool {
 	return slices.ContainsFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.Kind == fault.Silence })
@@ -27,7 +35,10 @@ func hasSilence(sc *scenario.Scenario) bool {
 
 // hasUnaskedSilence reports whether the search has aimed a silence at a run, although its space lacks With("silence").
 func (j Judge) hasUnaskedSilence(sc *scenario.Scenario) bool {
-	return j.searched.isSet && hasSilence(sc) && !j.SpaceSettings().Allows(fault.Silence) && j.SpaceSettings().AllowsAimed(fault.Silence)
+	if !j.searched.isSet || !hasSilence(sc) {
+		return false
+	}
+	return j.SpaceSettings().AllowsAimed(fault.Silence) && !j.SpaceSettings().Allows(fault.Silence)
 }
 
 // wouldExcuseSilence reports whether the test has allowed a failure of a scenario, because of its silence.
@@ -45,54 +56,93 @@ func (j Judge) ExcusesSilence(o *outcome.Outcome) bool {
 	if o.HasMismatchedTTL() {
 		return true
 	}
-	where, cure := "when a connection went silent forever", ""
+	where, advice := "when a connection went silent forever", ""
 	if o.History != nil && len(o.History.Strikes) > 0 {
-		where, cure = "when "+o.History.Strikes[len(o.History.Strikes)-1].Says(), DeadlineAdvice(o)
+		where, advice = "when "+o.History.Strikes[len(o.History.Strikes)-1].Says(), DeadlineAdvice(o)
 	}
-	advice := prose.If(cure != "", " To fix it, "+cure+".")
-	text := fmt.Sprintf("A run has failed: %s.%s", report.Title(o, where), advice)
+	text := "A run has failed: " + report.Title(o, where) + "."
+	if advice != "" {
+		text += " To fix it, " + advice + "."
+	}
 	j.account().Warn(coverage.Warning{Name: rules.FailsInSilence, Text: text})
 	return true
 }
 
-// endlessCall returns the call that still waits on a silent connection at the end of the calm time, or nil. A deadline that
-// is yet to come may end that wait, as when the code bounds the call by a lease of an hour.
+// endlessCall returns the call that still waits on a silent connection at the end of the run, or nil. A deadline that is yet
+// to come may end that wait, as when the code bounds the call by a lease of an hour.
 func endlessCall(o *outcome.Outcome) *notes.WaitingCall {
 	waiting := o.Notes.Waits.Call
 	if waiting == nil {
 		return nil
 	}
-	c := &o.History.Calls[waiting.Call]
-	isAhead := waiting.Deadline != nil && c.At+int64(waiting.Deadline.Wait) > int64(o.Scenario.Until)
-	isTimeout := func(t notes.Timer) bool { return t.Unfired && t.Stack.Within("driftlock/clock.WithTimeout") } // it has no Deadline
-	if isAhead || event.IsToFake(c) && slices.ContainsFunc(o.Notes.Timers, isTimeout) {
+	call := &o.History.Calls[waiting.Call]
+	if waiting.Deadline != nil && call.At+int64(waiting.Deadline.Wait) > int64(o.Scenario.Until) {
+		return nil
+	}
+	// The context of clock.WithTimeout has no Deadline, so only its timer shows that it will end.
+	isTimeout := func(t notes.Timer) bool { return t.Unfired && t.Stack.Within("driftlock/clock.WithTimeout") }
+	if event.IsToFake(call) && slices.ContainsFunc(o.Notes.Timers, isTimeout) {
 		return nil
 	}
 	return waiting
 }
 
-// DeadlineAdvice names the call that was still waiting on a silent connection at the end of the calm time, or returns "".
+// DeadlineAdvice says how to bound the call that still waits on a silent connection at the end of a run, or returns "".
 func DeadlineAdvice(o *outcome.Outcome) string {
 	waiting := endlessCall(o)
 	if waiting == nil {
 		return ""
 	}
-	c := &o.History.Calls[waiting.Call]
-	call := fmt.Sprintf("the call %.60q%s", c.Text, prose.If(c.Site != "", " at "+c.Site))
-	waited := arith.Span(prose.RoundDown(o.Scenario.Until - clock.Duration(c.At)))
-	isInPQ := strings.Contains(waiting.Trace, "/lib/pq.")
-	isInGoRedis := strings.Contains(waiting.Trace, "/go-redis/")
-	const ofPQ = ". lib/pq needs a dialer that sets deadlines: see docs/reference/warnings.md#stuck-call"
+	call := &o.History.Calls[waiting.Call]
+	w := silentWait{call: call, stack: waiting.Trace, lasted: prose.RoundDown(o.Scenario.Until - clock.Duration(call.At))}
 	if d := waiting.Deadline; d != nil {
-		how := prose.If(isInPQ, ofPQ) + prose.If(isInGoRedis, ". go-redis needs ContextTimeoutEnabled or a ReadTimeout")
-		return fmt.Sprintf("set a deadline on the connection: %s was made under a deadline of %s (%s), and still waited after %s. "+
-			"So its driver ignores the deadline, unless the call got another context%s",
-			call, arith.Span(prose.RoundUp(clock.Duration(d.Wait))), callsite.Line(d.Stack.Frames()), waited, how)
+		return w.adviceForIgnored(prose.RoundUp(clock.Duration(d.Wait)), callsite.Line(d.Stack.Frames()))
 	}
-	how := prose.If(isInPQ, ofPQ) +
-		prose.If(isInGoRedis, ". go-redis needs a ReadTimeout or ContextTimeoutEnabled, and a subscription ReceiveTimeout") +
-		prose.If(event.IsToFake(c), ". If the real client has a timeout of its own, give the fake the same")
-	return fmt.Sprintf("give %s a deadline: it has none that ends a wait on its connection, which was still open after %s%s", call, waited, how)
+	return w.adviceWithoutDeadline()
+}
+
+// A silentWait is a call that has waited on a silent connection until the end of a run.
+type silentWait struct {
+	call   *history.Call
+	stack  string // of the waiting goroutine, which shows the driver
+	lasted clock.Duration
+}
+
+// adviceForIgnored is for a call that has outlived a deadline, which the code has set at some line.
+func (w silentWait) adviceForIgnored(deadline clock.Duration, line string) string {
+	const text = "set a deadline on the connection: %s was made under a deadline of %s (%s), and still waited after %s. " +
+		"So its driver ignores the deadline, unless the call got another context"
+	return fmt.Sprintf(text, w.name(), arith.Span(deadline), line, arith.Span(w.lasted)) +
+		w.hintForDriver("ContextTimeoutEnabled or a ReadTimeout")
+}
+
+func (w silentWait) adviceWithoutDeadline() string {
+	const text = "give %s a deadline: it has none that ends a wait on its connection, which was still open after %s"
+	advice := fmt.Sprintf(text, w.name(), arith.Span(w.lasted))
+	advice += w.hintForDriver("a ReadTimeout or ContextTimeoutEnabled, and a subscription ReceiveTimeout")
+	if event.IsToFake(w.call) {
+		advice += ". If the real client has a timeout of its own, give the fake the same"
+	}
+	return advice
+}
+
+func (w silentWait) name() string {
+	name := fmt.Sprintf("the call %.60q", w.call.Text)
+	if w.call.Site != "" {
+		name += " at " + w.call.Site
+	}
+	return name
+}
+
+// hintForDriver returns a further sentence for the drivers that ignore a context's deadline by default.
+func (w silentWait) hintForDriver(goRedisNeeds string) (hint string) {
+	if strings.Contains(w.stack, "/lib/pq.") {
+		hint += ". lib/pq needs a dialer that sets deadlines: see docs/reference/warnings.md#stuck-call"
+	}
+	if strings.Contains(w.stack, "/go-redis/") {
+		hint += ". go-redis needs " + goRedisNeeds
+	}
+	return hint
 }
 
 // nameOfWait returns the name of the finding about a call that waits on a silent connection. It is a silent wait if the test

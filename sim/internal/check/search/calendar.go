@@ -87,7 +87,7 @@ func (s *Search) fitLead() {
 	}
 	sc := s.CalmScenario(1, 2)
 	ttl := sc.Lock.TTL
-	for _, other := range s.ttls {
+	for _, other := range s.scale.ttls {
 		ttl = min(ttl, clock.Duration(other))
 	}
 	s.calendar.lead = time.Duration(min(target.OutlastingTTLs*ttl, target.FaultsEnd(&sc)/2))
