@@ -3,6 +3,7 @@ package aim
 import (
 	"fmt"
 
+	shards "driftlock/internal/job"
 	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/outcome/target"
 )
@@ -12,40 +13,41 @@ import (
 
 // A dealer hands the entries out in turn, like cards.
 type dealer struct {
+	shard     shards.Shard // the zero value is the whole
 	isDealing bool
 	dealt     map[priority]uint64
 	hash      uint64
 }
 
 // inEachShard calls a function that plans the same entries in all shards.
-func (s *Strategy) inEachShard(plan func()) {
-	s.dealer.isDealing = true
+func (a *agenda) inEachShard(lab Lab, plan func()) {
+	a.dealer.isDealing = true
 	plan()
-	s.dealer.isDealing = false
-	if s.lab.Status() == target.Searching {
-		s.Plans = append(s.Plans, s.dealer.hash)
+	a.dealer.isDealing = false
+	if lab.Status() == target.Searching {
+		a.Plans = append(a.Plans, a.dealer.hash)
 	}
 }
 
 // deal reports whether an entry belongs to this shard. Those of one priority cost about the same, so each is dealt apart.
-func (s *Strategy) deal(e *searchplan.Entry, p priority) bool {
-	d := &s.dealer
+func (a *agenda) deal(e *searchplan.Entry, p priority) bool {
+	d := &a.dealer
 	if !d.isDealing {
 		return true
 	}
 	if e.Subject == searchplan.Place { // each shard has surveyed them after other runs, so a cache of the code may have hidden some
-		return s.Shard.Of == 0 || target.Hash(e.Name)%s.Shard.Of == s.Shard.Index-1
+		return a.dealer.shard.Of == 0 || target.Hash(e.Name)%a.dealer.shard.Of == a.dealer.shard.Index-1
 	}
 	turn := d.dealt[p] + uint64(p.tier) + uint64(p.rank)
 	d.dealt[p]++
 	d.hash = target.Hash(fmt.Sprint(d.hash, e.Subject, e.Name, e.Fault, p))
-	return s.Shard.Of == 0 || turn%s.Shard.Of == s.Shard.Index-1
+	return a.dealer.shard.Of == 0 || turn%a.dealer.shard.Of == a.dealer.shard.Index-1
 }
 
 // add adds an entry that needs no job. If all shards plan it, only the first keeps it.
-func (s *Strategy) add(e *searchplan.Entry) *searchplan.Entry {
-	if s.dealer.isDealing && s.Shard.Index > 1 {
+func (a *agenda) add(e *searchplan.Entry) *searchplan.Entry {
+	if a.dealer.isDealing && a.dealer.shard.Index > 1 {
 		return e
 	}
-	return s.Ledger.Add(e)
+	return a.Ledger.Add(e)
 }
