@@ -12,7 +12,7 @@ import (
 // longKeyFactor is how many times the TTL of the scenario a key must last to be a mistake. A wrong unit gives 1,000 times.
 const longKeyFactor = 100
 
-func (c *Checker) isLong(ttl int64) bool { return ttl/longKeyFactor >= int64(c.sc.Lock.TTL) }
+func (m *machines) isLong(ttl int64) bool { return ttl/longKeyFactor >= int64(m.sc.Lock.TTL) }
 
 // noteLongKey notes the first named key with such a TTL under which its client does marked work. A key that gets that TTL
 // only after the work is no mistake: it has become the mark of a finished job.

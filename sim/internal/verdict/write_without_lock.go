@@ -3,6 +3,7 @@ package verdict
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/run/event"
@@ -10,8 +11,12 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// writeWithoutLock finds stale writes to resources that the scenario does not declare. A write is stale
-// if its client did not have the lock, and another client that writes to the same resource
+// This file checks the invariant stale-write for resources that the scenario does not declare. A late write alone does no harm,
+// so it takes a rival. If c1's lease ends at 10s, c2 acquires and writes at 11s, and c1 writes at 12s, the violation is:
+//
+//	c1 wrote to stock at 12s, 2s after its lock on "k" had ended. c2 had got the lock and written to it at 11s
+//
+// A write is stale if its client did not have the lock, and another client that writes to the same resource
 //
 //   - had the lock at that time, or
 //   - had got the lock later, and had already written, or
@@ -20,6 +25,10 @@ import (
 // A write with a fencing token needs no lock, because the resource compares the tokens. It is stale only if
 // the later holder has written with the same token. One that a host has made for a request may have been on its way
 // for long, and the host may compare tokens, so it is stale only if the later holder had already written.
+
+// second is the precision of the times in the violation's text, of which three digits are shown.
+const second = int64(time.Second)
+
 func writeWithoutLock(c *Checker) {
 	writes := slices.DeleteFunc(slices.Clone(c.writes), func(w write) bool { return !event.IsWrite(w.Event) })
 	if len(writes) == 0 {
@@ -27,19 +36,128 @@ func writeWithoutLock(c *Checker) {
 	}
 	asks := newAskLists(c)
 	for i := range writes {
-		w := &writes[i]
-		w.key = protects(c, w, asks.before(c, w))
-		w.lease = latest(c, w, w.key)
-		if followsSection(c, w) {
-			w.key, w.lease = 0, nil
-		}
+		writes[i].findLock(c, asks.before(c, &writes[i]))
 	}
 	for i := range writes {
 		if w := &writes[i]; c.leaseDuring(w.Event, w.key) == nil {
-			compareUnderEachKey(c, w, writes)
+			unlockedWrite{checker: c, write: w, all: writes}.check()
 		}
 	}
 	noteUnjudged(c, writes)
+}
+
+// An unlockedWrite is a write whose client doesn't have the lock that should protect it.
+type unlockedWrite struct {
+	checker *Checker
+	write   *write
+	all     []write // of the run
+}
+
+// check reports the write once, if it is stale under its own key, or under another that its client has held together with that.
+func (u unlockedWrite) check() {
+	c, w := u.checker, u.write
+	if u.reportIfStale() {
+		return
+	}
+	for _, l := range w.leaseSet(c) {
+		if l == w.lease || c.leaseDuring(w.Event, l.grant.Key) != nil {
+			continue
+		}
+		underOtherKey, _ := w.under(c, l.grant.Key)
+		if (unlockedWrite{c, &underOtherKey, u.all}).reportIfStale() {
+			return
+		}
+	}
+}
+
+// reportIfStale compares the write with each lease of a rival, and with that rival's writes to the same resource.
+func (u unlockedWrite) reportIfStale() (isStale bool) {
+	c, w := u.checker, u.write
+	for i := range c.Leases {
+		rival := &c.Leases[i]
+		if !u.isContestedBy(rival) {
+			continue
+		}
+		for j := range u.all {
+			if u.all[j].resource() != w.resource() || u.all[j].Client != rival.grant.Client {
+				continue
+			}
+			other, isUnderKey := u.all[j].under(c, rival.grant.Key)
+			if !isUnderKey || u.isKeptApartFrom(&other) {
+				continue
+			}
+			if how := u.conflict(rival, &other); how != "" {
+				u.report(rival, how)
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// isContestedBy reports whether a lease is another client's on the same lock, and is held during the write or has followed the
+// writer's own lease.
+func (u unlockedWrite) isContestedBy(rival *Lease) bool {
+	w := u.write
+	isSameLock := w.key == 0 || rival.grant.Key == w.key // a client that has never asked for a lock conflicts with any
+	if rival.grant.Client == w.Client || !isSameLock || rival.Granted > w.At {
+		return false
+	}
+	return u.isDuring(rival) || w.lease != nil && rival.Granted >= w.lease.Granted
+}
+
+func (u unlockedWrite) isDuring(rival *Lease) bool {
+	return u.write.needsLock() && u.write.At < rival.TrustEnds
+}
+
+// isKeptApartFrom reports whether something else orders the two writes: their fencing tokens, or a further lock that both
+// clients have when they write.
+func (u unlockedWrite) isKeptApartFrom(other *write) bool {
+	c, w := u.checker, u.write
+	if w.fenced() && other.token() != w.token() {
+		return true
+	}
+	return slices.ContainsFunc(c.Leases, func(l Lease) bool {
+		return c.leaseDuring(w.Event, l.grant.Key) != nil && c.leaseDuring(other.Event, l.grant.Key) != nil
+	})
+}
+
+// conflict says how a rival's lease and one of its writes make the write stale, or returns "".
+func (u unlockedWrite) conflict(rival *Lease, other *write) string {
+	w := u.write
+	switch {
+	case u.isDuring(rival):
+		return rival.Client + " had the lock then"
+	case other.lease != rival:
+		return ""
+	case other.At < w.At:
+		return fmt.Sprintf("%s had got the lock and written to it at %v", rival.Client, arith.Near(other.At, second))
+	case rival.dropped > w.At && w.needsLock(): // the rival is still at work
+		return fmt.Sprintf("%s had got the lock at %v, and wrote to it at %v",
+			rival.Client, arith.Near(rival.Granted, second), arith.Near(other.At, second))
+	}
+	return ""
+}
+
+// report adds the violation. How says what the rival has done under the lease other.
+func (u unlockedWrite) report(other *Lease, how string) {
+	c, w := u.checker, u.write
+	if w.fenced() {
+		how += fmt.Sprintf(", with the same fencing token, %d", w.token())
+	}
+	lock := fmt.Sprintf("without the lock on %q", other.Key)
+	if l := w.lease; l != nil {
+		ended := "its lock on %q had ended"
+		if l.Released {
+			ended = "it had released its lock on %q"
+		} else if l.overtook {
+			ended = "its lock on %q had been deleted by a late release, which it had sent before it got that lock"
+		}
+		lock = fmt.Sprintf("%v after "+ended, arith.Near(w.At-l.TrustEnds, w.At-l.TrustEnds), other.Key)
+	}
+	v := Violation{Invariant: scenario.StaleWrite, At: w.At, Key: other.Key, Lease: w.lease, Other: other}
+	v.Call = c.callOf(w.Event)
+	c.report(v, second, "%s wrote to %s at %v, %s. %s", c.client(w.Event), c.h.Text(w.resource()), w.At, lock, how)
 }
 
 // leaseSet returns w.set, which it finds on first use. That takes a search of all leases, and is needed only in a run
@@ -60,28 +178,6 @@ func (w *write) under(c *Checker, key history.Text) (write, bool) {
 	other := *w
 	other.key, other.lease = key, lease
 	return other, lease != nil
-}
-
-// compareUnderEachKey reports a write without its lock once, if it is stale under any key of its set.
-func compareUnderEachKey(c *Checker, w *write, writes []write) {
-	if compareWrites(c, w, writes) {
-		return
-	}
-	for _, l := range w.leaseSet(c) {
-		if l == w.lease || c.leaseDuring(w.Event, l.grant.Key) != nil {
-			continue
-		}
-		if other, _ := w.under(c, l.grant.Key); compareWrites(c, &other, writes) {
-			return
-		}
-	}
-}
-
-// followsSection reports whether a write belongs to later work than the section of its lease: its read also came after that.
-func followsSection(c *Checker, w *write) bool {
-	l, read := w.lease, event.ReadStep(w.Event)
-	isEndedSection := l != nil && l.grant.Kind == history.Entered && l.Released
-	return isEndedSection && read != 0 && c.h.Event(read).At >= l.TrustEnds
 }
 
 // fenced reports whether a write to a resource that the scenario does not declare has a fencing token.
@@ -105,125 +201,4 @@ func noteUnjudged(c *Checker, writes []write) {
 			c.Unjudged = append(c.Unjudged, c.h.Text(w.resource()))
 		}
 	}
-}
-
-// protects returns the key of the lock that should protect a write, or 0 if its client has never asked
-// for a lock. The history does not say which lock that is. So it is the first of these that exists:
-//
-//  1. a lock that other clients want too, and that the client has
-//  2. a lock that other clients want too, and that ended before the client released it
-//  3. any lock that the client has
-//  4. any lock that the process has asked for
-//
-// If there are several of one kind, it is the one that was asked for last. Its rivals may share only a key that was held
-// with it, so see also heldWith.
-func protects(c *Checker, w *write, asks clientAsks) history.Text {
-	own := func(a *history.Event) bool {
-		return !asks.hasOwn || event.ProcessOf(a) == event.ProcessOf(w.Event) // or it works under the locks of its client
-	}
-	has := func(a *history.Event) bool { return c.leaseDuring(w.Event, a.Key) != nil }
-	lost := func(a *history.Event) bool { // and not released before the write, which takes a while
-		l := latest(c, w, a.Key)
-		return l != nil && l.dropped >= w.At
-	}
-	for _, kind := range []struct {
-		among []*history.Event
-		is    func(*history.Event) bool
-	}{
-		{asks.contended, func(a *history.Event) bool { return own(a) && has(a) }},
-		{asks.contended, func(a *history.Event) bool { return own(a) && lost(a) }},
-		{asks.all, has},
-		{asks.all, own},
-	} {
-		for _, a := range slices.Backward(kind.among) {
-			if kind.is(a) {
-				return a.Key
-			}
-		}
-	}
-	return 0
-}
-
-// latest returns the last lease on a key that the writing client had got, or nil.
-func latest(c *Checker, w *write, key history.Text) *Lease {
-	for _, l := range slices.Backward(c.leasesUntil(w.Event, key)) {
-		if l.inferred || l.position < w.leases { // a grant may follow the write within one instant
-			return l.Lease
-		}
-	}
-	return nil
-}
-
-// compareWrites reports a write without the lock if it is stale: another client has the lock, or
-// had got it later. That client writes to the same resource, and no other lock
-// keeps the two apart.
-func compareWrites(c *Checker, w *write, writes []write) (isStale bool) {
-	for i := range c.Leases {
-		l := &c.Leases[i]
-		if l.grant.Client == w.Client || w.key != 0 && l.grant.Key != w.key || l.Granted > w.At {
-			continue
-		}
-		isHeld := w.At < l.TrustEnds && w.needsLock()
-		isLater := w.lease != nil && l.Granted >= w.lease.Granted
-		if !isHeld && !isLater {
-			continue
-		}
-		for j := range writes {
-			if o := &writes[j]; o.resource() != w.resource() || o.Client != l.grant.Client {
-				continue
-			}
-			o, isUnderKey := writes[j].under(c, l.grant.Key)
-			if !isUnderKey {
-				continue
-			}
-			if tokensDiffer := w.fenced() && o.token() != w.token(); tokensDiffer || keptApart(c, w, &o) {
-				continue
-			}
-			if isHeld {
-				reportWrite(c, w, l, l.Client+" had the lock then")
-				return true
-			}
-			if o.lease != l {
-				continue
-			}
-			if o.At < w.At {
-				reportWrite(c, w, l, fmt.Sprintf("%s had got the lock and written to it at %v",
-					l.Client, arith.Near(o.At, 1e9)))
-				return true
-			}
-			if stillWorks := l.dropped > w.At; stillWorks && w.needsLock() {
-				reportWrite(c, w, l, fmt.Sprintf("%s had got the lock at %v, and wrote to it at %v",
-					l.Client, arith.Near(l.Granted, 1e9), arith.Near(o.At, 1e9)))
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// keptApart reports whether both clients have the lock on one key when they write, if not at
-// the same time.
-func keptApart(c *Checker, w, o *write) bool {
-	return slices.ContainsFunc(c.Leases, func(l Lease) bool {
-		return c.leaseDuring(w.Event, l.grant.Key) != nil && c.leaseDuring(o.Event, l.grant.Key) != nil
-	})
-}
-
-func reportWrite(c *Checker, w *write, other *Lease, how string) {
-	if w.fenced() {
-		how += fmt.Sprintf(", with the same fencing token, %d", w.token())
-	}
-	lock := fmt.Sprintf("without the lock on %q", other.Key)
-	if l := w.lease; l != nil {
-		ended := "its lock on %q had ended"
-		if l.Released {
-			ended = "it had released its lock on %q"
-		} else if l.overtook {
-			ended = "its lock on %q had been deleted by a late release, which it had sent before it got that lock"
-		}
-		lock = fmt.Sprintf("%v after "+ended, arith.Near(w.At-l.TrustEnds, w.At-l.TrustEnds), other.Key)
-	}
-	v := Violation{Invariant: scenario.StaleWrite, At: w.At, Key: other.Key, Lease: w.lease, Other: other}
-	v.Call = c.callOf(w.Event)
-	c.report(v, 1e9, "%s wrote to %s at %v, %s. %s", c.client(w.Event), c.h.Text(w.resource()), w.At, lock, how)
 }
