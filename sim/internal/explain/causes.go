@@ -42,16 +42,20 @@ func newExperiment(f failure, sc scenario.Scenario) *experiment {
 
 func (x *experiment) inside(sc scenario.Scenario) bool { return x.Inside == nil || x.Inside(sc) }
 
-// tookKeys returns the faults with which servers have forgotten a key of the lease that was trusted for too long.
-func tookKeys(sc scenario.Scenario, v verdict.Verdict) (took []scenario.Fault) {
-	if v.OK() {
+// overstayedLease returns the lease that was trusted for too long in the worst violation of a run, or nil.
+func overstayedLease(v verdict.Verdict) *verdict.Lease {
+	if v.OK() || verdict.Offender(v.Worst()) == "" {
 		return nil
 	}
-	worst := v.Worst()
-	if verdict.Offender(worst) == "" {
-		return nil // no lease was trusted for too long
+	return cmp.Or(v.Worst().Other, v.Worst().Lease)
+}
+
+// tookKeys returns the faults with which servers have forgotten a key of the lease that was trusted for too long.
+func tookKeys(sc scenario.Scenario, v verdict.Verdict) (took []scenario.Fault) {
+	lease := overstayedLease(v)
+	if lease == nil {
+		return nil
 	}
-	lease := cmp.Or(worst.Other, worst.Lease)
 	for _, b := range v.Blocks {
 		if b.Ends != verdict.Forgotten || b.Owner != lease.Owner || b.To != lease.ExclusionEnds {
 			continue

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"driftlock/clock"
 	"driftlock/internal/testkit"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/space"
@@ -49,5 +51,24 @@ func TestCausesAreEnoughAndEarlier(t *testing.T) {
 		if _, found := (outcome.Outcome{}).FailingBy(worst).RecursAt(&again); !found {
 			t.Errorf("seed %d: %q is not enough for %q", seed, cause, worst.Text)
 		}
+	}
+}
+
+// A rival's slow clock can decide when it asks, but it doesn't make the holder overstay.
+func TestOnlyTheOverstayingClockHasAnEffect(t *testing.T) {
+	sc := scenario.Plain(2, 3)
+	sc.Drift("c1", -3*clock.Percent)
+	sc.Drift("c2", -2*clock.Percent)
+	sc.Drift("A", clock.PPM)
+	sc.Start("c2", time.Second)
+	f := failure{Verdict: verdictOf(t, sc)}
+	var got []string
+	for _, c := range clocks(sc) {
+		if f.isOfOverstayedLease(sc, c) {
+			got = append(got, c.machines...)
+		}
+	}
+	if want := []string{"A", "c1"}; !slices.Equal(got, want) {
+		t.Errorf("the clocks of %v have an effect, want %v", got, want)
 	}
 }
