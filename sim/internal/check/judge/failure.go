@@ -128,6 +128,8 @@ func kindOf(err error) outcome.Kind {
 	switch {
 	case errors.Is(err, simerr.ErrInterrupted):
 		return outcome.Interrupted
+	case errors.Is(err, world.ErrNothingToRun):
+		return outcome.Misused
 	case errors.Is(err, simerr.ErrLeft):
 		return outcome.NeverEnds
 	case errors.Is(err, world.ErrTooLong) && (hasStacks || errors.Is(err, simerr.ErrStandstill)):

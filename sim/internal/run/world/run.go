@@ -138,6 +138,10 @@ const keepEvents = 4096
 // memory of a search would grow with its longest run.
 func oversized(h *history.History) bool { return cap(h.All) > max(keepEvents, 8*len(h.All)) }
 
+// ErrNothingToRun is the error of a run that would pass without having tested anything.
+var ErrNothingToRun = errors.New("no client has steps or code, so nothing would run: pass the workload " +
+	"(the scenarios of sim.Service and of ForWorkload have no steps)")
+
 // Run runs a scenario to its end. A violation is no error: the verdict tells of it. Run passes on a panic of a process, and
 // also runtime.Goexit, which t.FailNow calls. The history is valid until the next call.
 func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
@@ -161,6 +165,11 @@ func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
 	if w.runsSteps && len(w.Scenario.Nodes) == 0 { // the format allows that for a test's own code
 		r.w = w
 		return nil, errors.New(`nodes: the clients' steps use a lock, which needs a server: add one, such as {"name": "A"}`)
+	}
+	hasSteps := func(c scenario.Client) bool { return len(c.Steps) > 0 }
+	if r.opts.every == nil && r.opts.of == nil && !slices.ContainsFunc(w.Scenario.Clients, hasSteps) {
+		r.w = w
+		return nil, ErrNothingToRun
 	}
 	w.reset(r.opts.most)
 	if err := r.drive(w); w.adoptsRegistry(err) {
