@@ -184,7 +184,7 @@ func TestSweep(t *testing.T) {
 		lock.Drift = 20_000 * clock.PPM
 		return lock
 	}, 0.03, 0.05)
-	for _, want := range []string{"0.039", "drift ±2 %; ttl 10s; servers 1; space service", "simlock.Test"} {
+	for _, want := range []string{"0.039", "drift 2%; ttl 10s; nodes 1; clients 2", "simlock.Test"} {
 		if text := result.String(); !strings.Contains(text, want) {
 			t.Errorf("want a sweep that says %q, got:\n%s", want, text)
 		}

@@ -72,16 +72,13 @@ func (e Experiment) Run(ctx context.Context) (*grid.Grid, error) {
 		s.Axes = append(s.Axes, Clients(2).axis())
 	}
 	var result sweep.Result
-	if address := os.Getenv(sweep.ReplayVariable); address != "" {
-		cell, seed, err := s.Locate(address)
-		if err != nil {
-			return nil, fmt.Errorf("tune: %w", err)
-		}
-		if cell >= 0 {
-			err := s.Replay(os.Stdout, cell, seed, &result)
-			return s.Grid(&result, false), err
-		}
-		fmt.Fprintf(os.Stderr, "tune: %s is no run of this experiment, so all of it runs\n", address)
+	cell, seed, err := runToReplay(s)
+	if err != nil {
+		return nil, err
+	}
+	if cell >= 0 {
+		err := s.Replay(os.Stdout, cell, seed, &result)
+		return s.Grid(&result, false), err
 	}
 	total := s.Total(job.Whole)
 	ctx, cancel := s.BeforeTimeout(ctx)
@@ -113,6 +110,9 @@ func (e Experiment) Run(ctx context.Context) (*grid.Grid, error) {
 //
 // A negative margin is no error. If ctx is canceled, the -timeout of go test is near or the workload panics, Margins returns the
 // grid so far, with the error.
+//
+// A cell with a negative margin has a Violation, whose command sets DRIFTLOCK_RUN. Margins then measures only that cell, prints
+// the run with its least margin, and returns that margin as an error.
 func (e Experiment) Margins(ctx context.Context, space sim.Space) (*grid.Grid, error) {
 	s, err := e.sweep()
 	if err != nil {
@@ -121,16 +121,44 @@ func (e Experiment) Margins(ctx context.Context, space sim.Space) (*grid.Grid, e
 	if e.Workload == nil || world.RulesOf(e.Options...).Test == nil {
 		return nil, errors.New("tune: Margins needs a Workload, and simtest.InBubble(t) among the Options")
 	}
+	margins, err := sweep.NewMarginSweep(s, engine.Space(space))
+	if err != nil {
+		return nil, fmt.Errorf("tune: %w", err)
+	}
+	cell, _, err := runToReplay(s)
+	if err != nil {
+		return nil, err
+	}
 	ctx, cancel := s.BeforeTimeout(ctx)
 	defer cancel()
 	s.Progress = progress.Start("measuring", progress.ToStderr("tune"))
 	defer s.Progress.Stop()
-	g, err := s.Margins(ctx, engine.Space(space))
+	var g *grid.Grid
+	if cell >= 0 {
+		g, err = margins.Replay(ctx, os.Stdout, cell)
+	} else {
+		g, err = margins.Run(ctx)
+	}
 	showIfCut(g, err)
 	if err != nil {
 		err = fmt.Errorf("tune: %w", err)
 	}
 	return g, err
+}
+
+// runToReplay returns the cell and the seed that DRIFTLOCK_RUN names. The cell is -1 if the whole sweep must run.
+func runToReplay(s *sweep.Sweep) (cell int, seed uint64, err error) {
+	address := os.Getenv(sweep.ReplayVariable)
+	if address == "" {
+		return -1, 0, nil
+	}
+	if cell, seed, err = s.Locate(address); err != nil {
+		return 0, 0, fmt.Errorf("tune: %w", err)
+	}
+	if cell < 0 {
+		fmt.Fprintf(os.Stderr, "tune: %s is no run of this experiment, so all of it runs\n", address)
+	}
+	return cell, seed, nil
 }
 
 // showIfCut prints the cells of a sweep that the deadline of go test has ended, because a test that gets an error seldom does.

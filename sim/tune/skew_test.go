@@ -3,6 +3,7 @@ package tune_test
 import (
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -71,7 +72,7 @@ func TestMarginOfVisibilityTimeoutFallsWithSkew(t *testing.T) {
 			t.Errorf("with a skew of %v the margin is %v, want %v", skew, got, want)
 		}
 	}
-	if answer := g.Answer()[0].Text; !strings.Contains(answer, "crosses zero at about 50") {
+	if answer := g.Answer()[0].Text; !regexp.MustCompile(`crosses zero at about (49|50)\dms`).MatchString(answer) {
 		t.Errorf("the margin is zero at a skew of %v, but the answer is: %s", allowance, answer)
 	}
 }

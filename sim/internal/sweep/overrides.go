@@ -26,57 +26,66 @@ var overridable = []string{Factor, Buffer, TTL, Timeout}
 // A span is the least and the most that a parameter was.
 type span struct{ least, most int64 }
 
-// lockSettings has the span of each overridable parameter in some runs. It lacks those that the runs did not show.
-type lockSettings map[string]span
+// spans has the span of some parameters, by their names.
+type spans map[string]span
 
 // note widens the span of a parameter so that it includes a value.
-func (l lockSettings) note(name string, value int64) {
-	old, isKnown := l[name]
+func (s spans) note(name string, value int64) {
+	old, isKnown := s[name]
 	if !isKnown {
 		old = span{value, value}
 	}
-	l[name] = span{min(old.least, value), max(old.most, value)}
+	s[name] = span{min(old.least, value), max(old.most, value)}
 }
 
 // add includes the settings of other runs.
-func (l *lockSettings) add(other lockSettings) {
+func (s *spans) add(other spans) {
 	for name, values := range other {
-		if *l == nil {
-			*l = lockSettings{}
+		if *s == nil {
+			*s = spans{}
 		}
-		l.note(name, values.least)
-		l.note(name, values.most)
+		s.note(name, values.least)
+		s.note(name, values.most)
 	}
 }
 
+// text writes the span of a parameter, as in "0.03" or "1s to 10s".
+func (s spans) text(name string) string {
+	text := Text(name, s[name].least)
+	if s[name].least != s[name].most {
+		text += " to " + Text(name, s[name].most)
+	}
+	return text
+}
+
 // overrides reports whether the lock had another value of a parameter than its cell.
-func (l lockSettings) overrides(cell Setting, name string) bool {
+func (s spans) overrides(cell Setting, name string) bool {
 	value := cell[name]
 	if name == TTL { // Redis gets whole milliseconds
 		value = int64(time.Duration(value).Truncate(time.Millisecond))
 	}
-	values, isKnown := l[name]
+	values, isKnown := s[name]
 	return isKnown && values != span{value, value}
 }
 
 // least returns the smallest value that the lock had of a parameter. For the factor and the buffer, that decides safety.
-func (l lockSettings) least(cell Setting, name string) int64 {
-	if l.overrides(cell, name) {
-		return l[name].least
+func (s spans) least(cell Setting, name string) int64 {
+	if s.overrides(cell, name) {
+		return s[name].least
 	}
 	return cell[name]
 }
 
 // overrides has the parameters that differed from the plan in some cell of a sweep, each with its span in all cells.
-type overrides map[string]span
+type overrides struct{ spans }
 
 // findOverrides compares the settings that ran with those of the plan.
 func findOverrides(plan Plan, result *Result) overrides {
-	found, ran := overrides{}, result.sum().ran
+	found, ran := overrides{spans{}}, result.sum().ran
 	for i, tally := range result.Cells {
 		for _, name := range overridable {
 			if tally.ran.overrides(plan.Setting(i), name) {
-				found[name] = ran[name]
+				found.spans[name] = ran[name]
 			}
 		}
 	}
@@ -84,21 +93,12 @@ func findOverrides(plan Plan, result *Result) overrides {
 }
 
 func (o overrides) has(name string) bool {
-	_, ok := o[name]
+	_, ok := o.spans[name]
 	return ok
 }
 
 // varies reports whether a parameter was overridden with more than one value.
-func (o overrides) varies(name string) bool { return o[name].least != o[name].most }
-
-// text writes the values of an overridden parameter, as in "0.03" or "1s to 10s".
-func (o overrides) text(name string) string {
-	text := Text(name, o[name].least)
-	if o.varies(name) {
-		text += " to " + Text(name, o[name].most)
-	}
-	return text
-}
+func (o overrides) varies(name string) bool { return o.spans[name].least != o.spans[name].most }
 
 // apply replaces the plan's settings in a grid with those that ran.
 //

@@ -16,7 +16,8 @@ type Sample struct {
 	Margin *clock.Duration // nil if it was not measured
 }
 
-// A Zero is where the straight line between two samples has a margin of zero.
+// A Zero is where the straight line between two samples has a margin of zero. Its Text is rounded toward the sample whose
+// margin is not negative, so that a user who copies the number is on the safe side.
 type Zero struct {
 	From, To Sample
 	Number   float64
@@ -33,7 +34,7 @@ func Zeros(samples []Sample) (zeros []Zero) {
 		if last.Margin != nil && (*last.Margin < 0) != (*s.Margin < 0) {
 			part := float64(*last.Margin) / float64(*last.Margin-*s.Margin)
 			number := last.Number + (s.Number-last.Number)*part
-			zeros = append(zeros, Zero{From: last, To: s, Number: number, Text: textBetween(last.Text, s.Text, part)})
+			zeros = append(zeros, Zero{From: last, To: s, Number: number, Text: textBetween(last, s, part)})
 		}
 		last = s
 	}
@@ -42,9 +43,9 @@ func Zeros(samples []Sample) (zeros []Zero) {
 
 // textBetween writes the value that lies a part of the way between two others. A stored sweep has no types of its axes,
 // so the unit comes from the texts.
-func textBetween(from, to string, part float64) string {
-	a, isA := parse(from)
-	b, isB := parse(to)
+func textBetween(from, to Sample, part float64) string {
+	a, isA := parse(from.Text)
+	b, isB := parse(to.Text)
 	if !isA || !isB || a.amount == b.amount {
 		return ""
 	}
@@ -54,7 +55,12 @@ func textBetween(from, to string, part float64) string {
 	}
 	value := a.amount + (b.amount-a.amount)*part
 	step := math.Pow(10, math.Floor(math.Log10(math.Abs(b.amount-a.amount)))-2) // three digits of the distance
-	value = math.Round(value/step) * step
+	const noise = 1e-6 // of floating point, in steps
+	if largerIsSafe := (a.amount < b.amount) == (*from.Margin < 0); largerIsSafe {
+		value = math.Ceil(value/step-noise) * step
+	} else {
+		value = math.Floor(value/step+noise) * step
+	}
 	if unit == nanoseconds {
 		return time.Duration(math.Round(value)).String()
 	}

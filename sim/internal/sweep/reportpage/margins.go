@@ -19,11 +19,13 @@ var marginsLayout = sync.OnceValue(func() *web.Layout { return web.NewLayout(fil
 
 type marginsBody struct {
 	*grid.Grid
-	Plots []plot
+	Plots  []plot
+	Unsafe []grid.Cell // those with a command that replays their negative margin
 }
 
 func marginsHTML(w io.Writer, g *grid.Grid) error {
-	page := web.Page[marginsBody, struct{}]{Title: "Sweep of the drift margin", Body: marginsBody{g, marginPlots(g)}}
+	unsafe := slices.DeleteFunc(slices.Clone(g.Cells), func(c grid.Cell) bool { return c.Violation == nil })
+	page := web.Page[marginsBody, struct{}]{Title: "Sweep of the drift margin", Body: marginsBody{g, marginPlots(g), unsafe}}
 	return page.Write(w, marginsLayout())
 }
 

@@ -49,6 +49,13 @@ func TestMarginPageHasTheZerosAndNoPromise(t *testing.T) {
 	}
 }
 
+func TestEachValueOfAnAxisHasATick(t *testing.T) {
+	skews := []time.Duration{time.Millisecond, 10 * time.Millisecond, time.Minute}
+	if ticks := marginPlots(marginGrid(skews...))[1].XTicks; len(ticks) != len(skews) {
+		t.Errorf("the skews %v have the ticks %v", skews, ticks)
+	}
+}
+
 func TestCurvesAndTheirZerosCanBeToldApart(t *testing.T) {
 	var skews []time.Duration
 	for n := range time.Duration(12) {

@@ -9,7 +9,7 @@ import (
 	"driftlock/sim/tune/grid"
 )
 
-// A plot is a chart with two linear axes, in the units of the view box of files/margins.html.
+// A plot is a chart with two axes, in the units of the view box of files/margins.html.
 type plot struct {
 	Title          string
 	X, Y           grid.Axis
@@ -69,9 +69,19 @@ func (p *plot) at(x, y float64) position {
 	return position{scaled(x, p.X, left, right), scaled(y, p.Y, bottom, top)}
 }
 
+// scaled returns the place of a value on an axis. The values of the axis are evenly spaced, so that each has room for its
+// tick, even in a list such as 10ms, 100ms and 1s. Between two of them, the scale is linear.
 func scaled(value float64, axis grid.Axis, from, to float64) int {
-	low, high := axis.Values[0].Number, axis.Values[len(axis.Values)-1].Number
-	return int(math.Round(from + (to-from)*(value-low)/cmp.Or(high-low, 1)))
+	values := axis.Values
+	if len(values) == 1 {
+		return int(from)
+	}
+	i := 0
+	for i+2 < len(values) && values[i+1].Number < value {
+		i++
+	}
+	steps := float64(i) + (value-values[i].Number)/cmp.Or(values[i+1].Number-values[i].Number, 1)
+	return int(math.Round(from + (to-from)*steps/float64(len(values)-1)))
 }
 
 func (p *plot) addCell(c grid.Cell, x, y float64) position {

@@ -49,6 +49,7 @@ function checkMargins({ all, box, check, text }) {
   check(text('#answer').includes('The margin crosses zero'), 'the answer says which allowance is enough');
   check(all('tr:has(.badge)').length === 4, 'the table has each cell');
   check(all('figure:first-child .point.violated').length === 1, 'the plot marks the one negative margin');
+  check(text('#replays').includes('allowance=10ms,drift=1%'), 'and that cell has a command');
   check(all('svg').every((plot) => plot.getBoundingClientRect().right <= box('body').right), 'the plots fit');
   const words = all('.command code span');
   check(words.length > 2 && words.every((word) => word.getClientRects().length === 1), 'no word of the command wraps');
