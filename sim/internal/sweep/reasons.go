@@ -5,9 +5,7 @@ package sweep
 import (
 	"cmp"
 	"strings"
-	"time"
 
-	"driftlock/sim/internal/base/advice"
 	"driftlock/sim/internal/check/coverage"
 	"driftlock/sim/tune/grid"
 )
@@ -67,20 +65,4 @@ func howToReachDeadline(setting Setting, hold string) string {
 		return "Hold it for longer, add pauses, or raise the loss."
 	}
 	return ""
-}
-
-// timeoutNotes returns a note about the first cell in which acquires failed and the node timeout is too short.
-func (s *Sweep) timeoutNotes(g *grid.Grid) []string {
-	if s.Workload != nil || s.Edit != nil { // either may have set another timeout than the cell's
-		return nil
-	}
-	for i, cell := range g.Cells {
-		setting := s.Setting(i)
-		delay, timeout := time.Duration(setting[Delay]), time.Duration(setting[Timeout])
-		isOftenExceeded := timeout <= 3*delay // one round trip in eight takes longer than three mean one-way latencies
-		if isOftenExceeded && cell.FailedAcquires > 0 {
-			return []string{advice.SlowRoundTrips(2*delay, timeout, s.Caller)}
-		}
-	}
-	return nil
 }
