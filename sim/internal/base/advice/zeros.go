@@ -55,7 +55,7 @@ func textBetween(from, to Sample, part float64) string {
 	}
 	value := a.amount + (b.amount-a.amount)*part
 	step := math.Pow(10, math.Floor(math.Log10(math.Abs(b.amount-a.amount)))-2) // three digits of the distance
-	const noise = 1e-6 // of floating point, in steps
+	const noise = 1e-6                                                          // of floating point, in steps
 	if largerIsSafe := (a.amount < b.amount) == (*from.Margin < 0); largerIsSafe {
 		value = math.Ceil(value/step-noise) * step
 	} else {
