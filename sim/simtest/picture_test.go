@@ -13,7 +13,7 @@ import (
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/text/page"
-	"driftlock/sim/simtest/internal/testenv"
+	"driftlock/sim/simtest/internal/reporting"
 )
 
 // The flag names a file, or a folder in which each test has a file. Two tests never use the
@@ -28,7 +28,7 @@ func TestPictureFiles(t *testing.T) {
 		{"new/", "TestOne", "new/TestOne.html"},
 		{dir, "TestOne/x", filepath.ToSlash(dir) + "/TestOne-x.html"},
 	} {
-		if got := testenv.OutputOf(c.asked, strings.ReplaceAll(c.test, " ", "_"), ".html"); got != c.want {
+		if got := reporting.OutputOf(c.asked, strings.ReplaceAll(c.test, " ", "_"), ".html"); got != c.want {
 			t.Errorf("with -driftlock.html=%s, %s is drawn in %s, want %s", c.asked, c.test, got, c.want)
 		}
 	}

@@ -9,18 +9,17 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/coverage"
 	"driftlock/sim/internal/check/search"
-	"driftlock/sim/simtest/internal/testenv"
 )
 
 // -timeout leaves the search nothing of its hour.
 func TestTimeoutThatCutsTheBudgetIsReported(t *testing.T) {
-	c := newCheck(t, sim.Service().Clients(2, 2), func(p *sim.Process) { p.Sleep(time.Second) }, nil)
+	c := (&Test{SavedFiles: func(*testing.T) []string { return nil }}).newCheck(t, sim.Service().Clients(2, 2), func(p *sim.Process) { p.Sleep(time.Second) }, nil)
 	defer c.Judge.Close()
-	how := testenv.SearchFlags{Time: time.Hour, Shard: job.Shard{Index: 1, Of: 2}}
+	how := searchFlags{Time: time.Hour, Shard: job.Shard{Index: 1, Of: 2}}
 	if cut := c.newSearcher(how, c.newStart(how)).budget.TimeCut(); cut != 0 {
 		t.Errorf("a search that ends before its time has lost %v", cut)
 	}
-	s := c.newSearcher(how, testenv.SearchStart{Seed: 1, Limits: search.TimeLimits{Extra: time.Now()}})
+	s := c.newSearcher(how, searchStart{Seed: 1, Limits: search.TimeLimits{Extra: time.Now()}})
 	s.run()
 	var merged coverage.Coverage
 	merged.Join(s.Result.Coverage)
@@ -39,9 +38,9 @@ func TestSearchGoesOnWhileUndecided(t *testing.T) {
 			p.Resource("ledger").Write(p.Context())
 		}
 	}
-	c := newCheck(t, sim.Faulty().Nodes(1, 1).Clients(2, 3), ownKey, nil)
+	c := (&Test{SavedFiles: func(*testing.T) []string { return nil }}).newCheck(t, sim.Faulty().Nodes(1, 1).Clients(2, 3), ownKey, nil)
 	defer c.Judge.Close()
-	s := c.newSearcher(testenv.SearchFlags{Shard: job.Whole}, testenv.SearchStart{Seed: 1})
+	s := c.newSearcher(searchFlags{Shard: job.Whole}, searchStart{Seed: 1})
 	s.budget = search.NewBudget(search.Wish{Count: 5, HasCount: true})
 	s.searchShare()
 	covered := s.Result.Coverage

@@ -18,12 +18,13 @@ func TestRunCountsItsFailedRuns(t *testing.T) {
 		defer p.Critical("work")()
 		p.Sleep(time.Second)
 	}
+	var test proprun.Test
 	cases := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		cases++
-		simtest.Run(t, rt, sc, overlaps, simtest.Accept("two-holders"), simtest.AllowWarnings("always-accepted"))
+		test.Run(t, rt, sc, overlaps, simtest.Accept("two-holders"), simtest.AllowWarnings("always-accepted"))
 	})
-	if failed := proprun.CoverageOf(t).FailedRuns; failed.All != cases || failed.Accepted != cases {
+	if failed := test.Coverage().FailedRuns; failed.All != cases || failed.Accepted != cases {
 		t.Errorf("%d cases have failed, and the counts are %+v", cases, failed)
 	}
 }

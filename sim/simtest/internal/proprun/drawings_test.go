@@ -17,10 +17,10 @@ func TestRedrawingChangesNothing(t *testing.T) {
 	t.Parallel()
 	for _, sp := range append(space.Spaces(), space.Space(sim.Service()), space.Space(sim.Service().With("partition"))) {
 		t.Run(sp.Name(), func(t *testing.T) {
-			defer forgetDrawings(t.Name())
+			var test Test
 			rapid.Check(t, func(rt *rapid.T) {
-				sc := DrawScenario(rt, sim.Space(sp).Without("fence"))
-				o := originOf(t.Name(), sc, edits{})
+				sc := test.DrawScenario(rt, sim.Space(sp).Without("fence"))
+				o := test.generated.originOf(sc, edits{})
 				if again := o.redrawn(o.drawing).AppendJSON(nil); !bytes.Equal(again, sc.AppendJSON(nil)) {
 					rt.Fatalf("drawn again, it is\n%s", again)
 				}

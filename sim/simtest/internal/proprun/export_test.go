@@ -1,11 +1,6 @@
 package proprun
 
-import (
-	"testing"
+import "driftlock/sim/internal/check/coverage"
 
-	"driftlock/sim/internal/check/coverage"
-	"driftlock/sim/simtest/internal/testenv"
-)
-
-// CoverageOf returns what the cases of a test's property have covered so far.
-func CoverageOf(t *testing.T) *coverage.Coverage { return &propertyOf(testenv.Of(t), true).coverage }
+// Coverage returns what the cases of the test's property have covered so far.
+func (test *Test) Coverage() *coverage.Coverage { return &test.property.coverage }

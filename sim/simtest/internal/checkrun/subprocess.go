@@ -1,4 +1,4 @@
-package testenv
+package checkrun
 
 import (
 	"errors"
@@ -20,11 +20,11 @@ import (
 // stopPipeVariable tells a process that the end of its standard input is the order to stop.
 const stopPipeVariable = "DRIFTLOCK_STOP_PIPE"
 
-// StopGrace is how long a subprocess has to end by itself when its parent no longer waits for it.
-const StopGrace = 10 * time.Second
+// stopGrace is how long a subprocess has to end by itself when its parent no longer waits for it.
+const stopGrace = 10 * time.Second
 
-// IsDismissed says that this is such a process.
-var IsDismissed atomic.Bool
+// isDismissed says that the parent of this process has ordered it to stop.
+var isDismissed atomic.Bool
 
 func init() {
 	if os.Getenv(stopPipeVariable) == "" {
@@ -33,22 +33,23 @@ func init() {
 	os.Unsetenv(stopPipeVariable)
 	go func() {
 		io.Copy(io.Discard, os.Stdin) // until the parent closes it, or dies
-		IsDismissed.Store(true)
-		time.Sleep(StopGrace)
+		isDismissed.Store(true)
+		time.Sleep(stopGrace)
 		if self, err := os.FindProcess(os.Getpid()); err == nil { // os.Exit might end only a simulated program
 			self.Kill()
 		}
 	}()
 }
 
-type Subprocess struct {
+// A subprocess is the test binary, started again for one test.
+type subprocess struct {
 	Cmd      *exec.Cmd
 	stopPipe io.Closer
 	Err      error // of its start, or its end
 }
 
-// TestAgain prepares one with the same flags and some more. Those of go test would make it overwrite logs and profiles.
-func TestAgain(t *testing.T, timeout time.Duration, flags ...string) *Subprocess {
+// testAgain prepares a subprocess with the same flags and some more. Those of go test would make it overwrite logs and profiles.
+func testAgain(t *testing.T, timeout time.Duration, flags ...string) *subprocess {
 	args := cmdline.Words(cmdline.OwnFlags())
 	flag.Visit(func(f *flag.Flag) {
 		if !cmdline.IsOwnFlag(f.Name) && !strings.HasPrefix(f.Name, "test.") || f.Name == "test.short" {
@@ -60,27 +61,27 @@ func TestAgain(t *testing.T, timeout time.Duration, flags ...string) *Subprocess
 	cmd := exec.Command(binary, append(args, flags...)...)
 	cmd.Err = errors.Join(err, cmd.Err)
 	cmd.Env, cmd.Dir = append(os.Environ(), stopPipeVariable+"=1"), savedfile.Home
-	return &Subprocess{Cmd: cmd}
+	return &subprocess{Cmd: cmd}
 }
 
-func (p *Subprocess) Start() {
+func (p *subprocess) Start() {
 	p.stopPipe, p.Err = p.Cmd.StdinPipe()
 	if p.Err == nil {
 		p.Err = p.Cmd.Start()
 	}
 }
 
-func (p *Subprocess) isRunning() bool { return p.Err == nil && p.Cmd.ProcessState == nil }
+func (p *subprocess) isRunning() bool { return p.Err == nil && p.Cmd.ProcessState == nil }
 
 // Dismiss tells it to stop.
-func (p *Subprocess) Dismiss() {
+func (p *subprocess) Dismiss() {
 	if p.stopPipe != nil {
 		p.stopPipe.Close()
 	}
 }
 
 // Wait kills it if it still runs at some time, unless that is zero.
-func (p *Subprocess) Wait(until time.Time) {
+func (p *subprocess) Wait(until time.Time) {
 	if !p.isRunning() {
 		return
 	}
