@@ -22,11 +22,11 @@ type generatedLog struct {
 	faults    map[faultID]bool // of the current case
 }
 
-func (l *generatedLog) addScenario(d drawing, sc sim.Scenario) {
+func (l *generatedLog) addScenario(d recipe, sc sim.Scenario) {
 	const kept = 8 // a case may draw several scenarios before it runs one
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.scenarios = append(l.scenarios, origin{drawing: d, drawn: sc.Clone()})
+	l.scenarios = append(l.scenarios, origin{recipe: d, drawn: sc.Clone()})
 	l.scenarios = l.scenarios[max(0, len(l.scenarios)-kept):]
 }
 

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// With unchanged choices, a drawing gives the scenario that rapid has drawn.
+// With unchanged choices, a recipe gives the scenario that rapid has drawn.
 func TestRedrawingChangesNothing(t *testing.T) {
 	testkit.Thorough(t)
 	t.Parallel()
@@ -21,7 +21,7 @@ func TestRedrawingChangesNothing(t *testing.T) {
 			rapid.Check(t, func(rt *rapid.T) {
 				sc := test.DrawScenario(rt, sim.Space(sp).Without("fence"))
 				o := test.generated.originOf(sc, edits{})
-				if again := o.redrawn(o.drawing).AppendJSON(nil); !bytes.Equal(again, sc.AppendJSON(nil)) {
+				if again := o.redrawn(o.recipe).AppendJSON(nil); !bytes.Equal(again, sc.AppendJSON(nil)) {
 					rt.Fatalf("drawn again, it is\n%s", again)
 				}
 			})

@@ -2,10 +2,8 @@ package proprun
 
 import (
 	"cmp"
-	"context"
 	"reflect"
 	"slices"
-	"strings"
 
 	"driftlock/sim"
 	"driftlock/sim/internal/base/drawn"
@@ -13,7 +11,6 @@ import (
 	"driftlock/sim/internal/check/diagnosis"
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
-	"driftlock/sim/internal/explain"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/internal/text/exchange"
@@ -21,14 +18,52 @@ import (
 	"driftlock/sim/simtest/internal/rapidx"
 	"driftlock/sim/simtest/internal/reporting"
 	"driftlock/sim/simtest/internal/testcase"
-	"driftlock/sim/simtest/internal/testenv"
 )
+
+// When rapid has shrunk a failure, it calls the property once more, and shows the log of that call. Only this final case gets a report:
+//
+//	[rapid] draw parcels: 137
+//	c1 failed in the shrunk case …
+//	Cause:   c1 was paused for 10s before its write
+//	Replay:  go tool replay run testdata/driftlock/TestShip.json
+//
+// The case may fail in three ways. Its run fails (reportOf); its run passes, and a later check of the property fails
+// (saveIfOwnCheckFails); or it doesn't fail any more, because the code isn't deterministic (reportIfVanished).
+
+// A finalCase is a call of Run in that case. An input of a fuzz test and a fixed scenario are final too, since nothing follows them.
+type finalCase struct{ *runCall }
+
+func (c finalCase) shrinker() caseShrinker {
+	return caseShrinker{wasStuck: c.wasStuck, clocks: c.clocks, unshrunk: c.unshrunk}
+}
 
 // inSomeCase is the place of a failure that was not shrunk to its end.
 const inSomeCase = "in a case of rapid"
 
+// answer runs the case, and puts its report into the answer.
+func (c finalCase) answer() answer {
+	c.t.Helper()
+	c.rt.Cleanup(c.reportIfVanished)
+	if c.found != nil && c.found.wouldBeStuck(c.nth) {
+		c.prepare()
+		return answer{failure: c.reportOf(c.found.best)}
+	}
+	ruling := c.run()
+	switch {
+	case !ruling.Final.Failed():
+		c.saveIfOwnCheckFails(ruling.Original)
+		return c.pass(ruling)
+	case c.found != nil && !c.found.isLike(ruling.Final):
+		return answer{failure: "this run has failed in another way: " + ruling.Final.Label()}
+	case c.isFuzzed: // rapid prints the failure of an input twice
+		c.rt.Log(c.reportOf(ruling.Final))
+		return answer{failure: ruling.Final.Label()}
+	}
+	return answer{failure: c.reportOf(ruling.Final)}
+}
+
 // reportOf returns the report of a run that has failed in the final case.
-func (c *runCall) reportOf(o *outcome.Outcome) string {
+func (c finalCase) reportOf(o *outcome.Outcome) string {
 	c.t.Helper()
 	c.reported = true
 	if rapidx.IsFuzzWorker() { // the fuzzer shrinks its input by running it many times, for at most 10 s each
@@ -50,18 +85,18 @@ func (c *runCall) reportOf(o *outcome.Outcome) string {
 	}
 	if c.file != "" && c.invoked.Request.Task == exchange.Shrink {
 		r.Draws, r.RapidCase = rapidx.ParseDraws(c.scenario.RapidDraws), c.scenario.RapidCase
-		return c.diagnose(reporting.Incident{Reporter: r}, counterexample{Outcome: o}, r.Commands().Replay(o, c.file))
+		return c.shrinker().diagnose(reporting.Incident{Reporter: r}, counterexample{Outcome: o}, r.Commands().Replay(o, c.file))
 	}
 	if c.file != "" {
 		return testcase.Replayer{Reporter: r}.FailedText(o, c.file)
 	}
-	r.SeedRow = c.seedRow()
+	r.SeedRow = c.commands().seedRow()
 	in := reporting.Incident{Reporter: r, Notes: c.propertyHint(), Written: c.writtenScenarioOf(o.Scenario)}
-	return c.diagnose(in, counterexample{Outcome: o, origin: c.origin, keepsSpace: c.owner != nil}, c.again())
+	return c.shrinker().diagnose(in, counterexample{Outcome: o, origin: c.origin, keepsSpace: c.owner != nil}, c.commands().again())
 }
 
 // finalDraws returns what the saved failure of the final case needs to repeat its draws. Only Property knows their values.
-func (c *runCall) finalDraws() (rapidx.Draws, *drawn.Case) {
+func (c finalCase) finalDraws() (rapidx.Draws, *drawn.Case) {
 	if c.owner != nil && c.invoked.File == "" && c.owner.record != nil {
 		return c.owner.record.forFile()
 	}
@@ -69,12 +104,12 @@ func (c *runCall) finalDraws() (rapidx.Draws, *drawn.Case) {
 }
 
 // propertyHint returns a row for the report of a failure under rapid.Check, and otherwise "".
-func (c *runCall) propertyHint() string {
+func (c finalCase) propertyHint() string {
 	return prose.If(c.entry == underRapid && !c.isFuzzed, "Note:    with simtest.Property, a saved failure is a regression test\n")
 }
 
 // reportIfVanished reports the failure that the property keeps, if the final case has ended without showing it.
-func (c *runCall) reportIfVanished() {
+func (c finalCase) reportIfVanished() {
 	if c.found == nil || c.reported {
 		return
 	}
@@ -82,42 +117,8 @@ func (c *runCall) reportIfVanished() {
 	c.rt.Log(report.Of(c.found.best, inSomeCase, nil) + diagnosis.NotRepeatable(c.found.best, 0))
 }
 
-// diagnose shrinks the case that rapid has shrunk further, saves it, and returns its report.
-func (p *property) diagnose(in reporting.Incident, c counterexample, again string) string {
-	r := in.Reporter
-	where := "in the shrunk case"
-	if name := seedName(c.Scenario); name != "" {
-		where = "in " + name
-	} else if p.wasStuck {
-		where = inSomeCase
-	}
-	if p.wasStuck && !isStuck(c.Outcome) {
-		c.note("rapid has stopped shrinking, because a smaller case waited for something outside of the simulation")
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), testenv.ShrinkTime(r.T))
-	defer cancel()
-	share, endShare := context.WithTimeout(ctx, testenv.ShrinkTime(r.T)/3)
-	defer endShare()
-	c.preferUsualTTL(share, r.Diagnoser)
-	c.preferWorstClocks(ctx, r.Diagnoser)
-	sc := c.Scenario
-	sc.ClockBound = widest(sc.ClockBound, p.clocks.boundAt(c.origin))
-	c.Outcome = c.With(sc)
-	smallest := c.smallest(r.HasCode)
-	in.Where, in.IsOfProperty, in.File = where, true, p.unshrunk
-	shrink := func(d diagnosis.Diagnoser, f *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
-		return d.ShrinkWithin(ctx, space.Space(smallest), f)
-	}
-	var b strings.Builder
-	for _, note := range c.notes {
-		prose.Para(&b, "Note:    ", note)
-	}
-	in.Notes = b.String() + in.Notes
-	return in.Confirm(c.Outcome).Diagnose(again, shrink).Report
-}
-
 // saveIfOwnCheckFails saves and draws a run that has passed, if the property then fails by a check of its own.
-func (c *runCall) saveIfOwnCheckFails(passed *outcome.Outcome) {
+func (c finalCase) saveIfOwnCheckFails(passed *outcome.Outcome) {
 	c.t.Helper()
 	if c.found != nil || rapidx.IsFuzzWorker() {
 		return
@@ -140,15 +141,15 @@ func (c *runCall) saveIfOwnCheckFails(passed *outcome.Outcome) {
 			return
 		}
 		r.Draws, r.RapidCase = c.finalDraws()
-		r.SeedRow = c.seedRow()
-		_, footer := r.Saver().Save(c.unshrunk, passed, nil, c.again())
+		r.SeedRow = c.commands().seedRow()
+		_, footer := r.Saver().Save(c.unshrunk, passed, nil, c.commands().again())
 		c.rt.Log("the property failed by a check of its own, which would be explained if it called p.Fatalf\n\n" + hint + footer)
 	})
 }
 
 // repeatOwnCheck returns a rerun in which the property's own check fails again, so that the failure can be shrunk and explained.
 // It returns nil unless the property sees the scenario of each rerun, because the check may compare with that.
-func (c *runCall) repeatOwnCheck() *outcome.Outcome {
+func (c finalCase) repeatOwnCheck() *outcome.Outcome {
 	c.t.Helper()
 	if c.file != "" || c.unchangedSpace() == nil {
 		return nil
@@ -160,7 +161,7 @@ func (c *runCall) repeatOwnCheck() *outcome.Outcome {
 }
 
 // writtenScenarioOf returns nil for a scenario that the test has not touched.
-func (c *runCall) writtenScenarioOf(failed sim.Scenario) *reporting.WrittenScenario {
+func (c finalCase) writtenScenarioOf(failed sim.Scenario) *reporting.WrittenScenario {
 	var drawn sim.Scenario
 	if c.origin != nil {
 		drawn = c.origin.drawn
