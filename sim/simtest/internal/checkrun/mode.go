@@ -8,7 +8,8 @@ import (
 	"driftlock/sim/simtest/internal/testenv"
 )
 
-// A call of Check usually searches. But the user may have chosen a file, or the test binary may be a subprocess of another one:
+// A call of Check usually searches. But the user may have chosen a file, or the test binary may be a subprocess of
+// another one:
 //
 //	DRIFTLOCK_SCENARIO=testdata/driftlock/TestJob.json   runs that file
 //	DRIFTLOCK_WORKER={"Test": "TestJob", "Call": 1, …}   searches one shard for the parent
@@ -50,7 +51,8 @@ type searchStart struct {
 	Seed   uint64
 	Limits search.TimeLimits
 
-	// FirstSeed decides the inputs of the first runs. It is 0 in a shard: each may have another seed, and all must make the same.
+	// FirstSeed decides the inputs of the first runs. It is 0 in a shard: each may have another seed, and all must make
+	// the same.
 	FirstSeed uint64
 }
 

@@ -14,7 +14,8 @@ import (
 
 var (
 	timeSetting    = testenv.NewSetting("time", "let each search take this `duration`, and go on after a failure")
-	workersSetting = testenv.NewSetting("workers", "search with this `number` of processes, or \"all\" for one on each core")
+	workersSetting = testenv.NewSetting("workers",
+		"search with this `number` of processes, or \"all\" for one on each core")
 	shardSetting   = testenv.NewSetting("shard", "search only this `shard`, such as 2/4")
 	recordsSetting = testenv.NewSetting("records", "write the record of each search to this `folder`, for \"replay merge\"")
 	calmSetting    = testenv.NewSwitch("calm", "print the trace of the run without faults, and make no search")

@@ -48,7 +48,8 @@ type subprocess struct {
 	Err      error // of its start, or its end
 }
 
-// testAgain prepares a subprocess with the same flags and some more. Those of go test would make it overwrite logs and profiles.
+// testAgain prepares a subprocess with the same flags and some more. Those of go test would make it overwrite logs and
+// profiles.
 func testAgain(t *testing.T, timeout time.Duration, flags ...string) *subprocess {
 	args := cmdline.Words(cmdline.OwnFlags())
 	flag.Visit(func(f *flag.Flag) {

@@ -5,11 +5,12 @@ import (
 	"reflect"
 )
 
-// A test may change the scenario that it has drawn, as with sc.Clients[0].Clock.Rate = rate. When Driftlock generates that scenario
-// again with another TTL, it must make the same change. This file finds the changed fields by comparison, and copies them.
+// A test may change the scenario that it has drawn, as with sc.Clients[0].Clock.Rate = rate. When Driftlock generates
+// that scenario again with another TTL, it must make the same change. This file finds the changed fields by comparison,
+// and copies them.
 
-// edits are the fields that a test has changed in any of its cases, such as ".Clients[0].Clock.Rate". One case is not enough,
-// because rapid shrinks a drawn value towards the plain one that a test is likely to set.
+// edits are the fields that a test has changed in any of its cases, such as ".Clients[0].Clock.Rate". One case is not
+// enough, because rapid shrinks a drawn value towards the plain one that a test is likely to set.
 type edits map[string]bool
 
 func (e edits) note(path string, before, after reflect.Value) {

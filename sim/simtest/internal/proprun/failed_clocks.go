@@ -8,8 +8,9 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// A report advises a drift factor for the clocks of its failure. Rapid may shrink a clock that is 3 % fast to one that is 1.1 % fast,
-// but a factor for 1.1 % would let the first case fail again. So the advice must cover the clocks of every case that has failed.
+// A report advises a drift factor for the clocks of its failure. Rapid may shrink a clock that is 3 % fast to one that is
+// 1.1 % fast, but a factor for 1.1 % would let the first case fail again. So the advice must cover the clocks of every
+// case that has failed.
 
 // failedClocks has those clocks. It leaves out a case that an earlier one covers.
 type failedClocks []failedCase
@@ -36,8 +37,8 @@ func (c failedCase) drawnTTL() time.Duration {
 	return time.Duration(c.origin.drawn.Lock.TTL)
 }
 
-// boundAt returns the bound of all those clocks for a report, whose origin may be nil. A case that was drawn for another TTL counts with the
-// clocks that it would have had with the report's. Those that do not depend on the TTL stay the same.
+// boundAt returns the bound of all those clocks for a report, whose origin may be nil. A case that was drawn for another
+// TTL counts with the clocks that it would have had with the report's. Those that do not depend on the TTL stay the same.
 func (list failedClocks) boundAt(report *origin) (all scenario.ClockBound) {
 	for _, c := range list {
 		if c.origin != nil && report != nil {

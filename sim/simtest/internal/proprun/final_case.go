@@ -20,7 +20,8 @@ import (
 	"driftlock/sim/simtest/internal/testcase"
 )
 
-// When rapid has shrunk a failure, it calls the property once more, and shows the log of that call. Only this final case gets a report:
+// When rapid has shrunk a failure, it calls the property once more, and shows the log of that call. Only this final case
+// gets a report:
 //
 //	[rapid] draw parcels: 137
 //	c1 failed in the shrunk case …
@@ -30,7 +31,8 @@ import (
 // The case may fail in three ways. Its run fails (reportOf); its run passes, and a later check of the property fails
 // (saveIfOwnCheckFails); or it doesn't fail any more, because the code isn't deterministic (reportIfVanished).
 
-// A finalCase is a call of Run in that case. An input of a fuzz test and a fixed scenario are final too, since nothing follows them.
+// A finalCase is a call of Run in that case. An input of a fuzz test and a fixed scenario are final too, since nothing
+// follows them.
 type finalCase struct{ *runCall }
 
 func (c finalCase) shrinker() caseShrinker {
@@ -85,14 +87,16 @@ func (c finalCase) reportOf(o *outcome.Outcome) string {
 	}
 	if c.file != "" && c.invoked.Request.Task == exchange.Shrink {
 		r.Draws, r.RapidCase = rapidx.ParseDraws(c.scenario.RapidDraws), c.scenario.RapidCase
-		return c.shrinker().diagnose(reporting.Incident{Reporter: r}, counterexample{Outcome: o}, r.Commands().Replay(o, c.file))
+		return c.shrinker().diagnose(reporting.Incident{Reporter: r}, counterexample{Outcome: o},
+			r.Commands().Replay(o, c.file))
 	}
 	if c.file != "" {
 		return testcase.Replayer{Reporter: r}.FailedText(o, c.file)
 	}
 	r.SeedRow = c.commands().seedRow()
 	in := reporting.Incident{Reporter: r, Notes: c.propertyHint(), Written: c.writtenScenarioOf(o.Scenario)}
-	return c.shrinker().diagnose(in, counterexample{Outcome: o, origin: c.origin, keepsSpace: c.owner != nil}, c.commands().again())
+	return c.shrinker().diagnose(in, counterexample{Outcome: o, origin: c.origin, keepsSpace: c.owner != nil},
+		c.commands().again())
 }
 
 // finalDraws returns what the saved failure of the final case needs to repeat its draws. Only Property knows their values.
@@ -105,7 +109,8 @@ func (c finalCase) finalDraws() (rapidx.Draws, *drawn.Case) {
 
 // propertyHint returns a row for the report of a failure under rapid.Check, and otherwise "".
 func (c finalCase) propertyHint() string {
-	return prose.If(c.entry == underRapid && !c.isFuzzed, "Note:    with simtest.Property, a saved failure is a regression test\n")
+	return prose.If(c.entry == underRapid && !c.isFuzzed,
+		"Note:    with simtest.Property, a saved failure is a regression test\n")
 }
 
 // reportIfVanished reports the failure that the property keeps, if the final case has ended without showing it.
@@ -137,18 +142,20 @@ func (c finalCase) saveIfOwnCheckFails(passed *outcome.Outcome) {
 		}
 		r := c.reporter
 		if c.file != "" {
-			c.rt.Log(r.Answerer().Answer(passed, nil, c.file, r.Views().Trace(passed)+hint+r.Footer().OfFile(passed, c.file, nil)))
+			c.rt.Log(r.Answerer().Answer(passed, nil, c.file,
+				r.Views().Trace(passed)+hint+r.Footer().OfFile(passed, c.file, nil)))
 			return
 		}
 		r.Draws, r.RapidCase = c.finalDraws()
 		r.SeedRow = c.commands().seedRow()
 		_, footer := r.Saver().Save(c.unshrunk, passed, nil, c.commands().again())
-		c.rt.Log("the property failed by a check of its own, which would be explained if it called p.Fatalf\n\n" + hint + footer)
+		c.rt.Log("the property failed by a check of its own, which would be explained if it called p.Fatalf\n\n" + hint +
+			footer)
 	})
 }
 
-// repeatOwnCheck returns a rerun in which the property's own check fails again, so that the failure can be shrunk and explained.
-// It returns nil unless the property sees the scenario of each rerun, because the check may compare with that.
+// repeatOwnCheck returns a rerun in which the property's own check fails again, so that the failure can be shrunk and
+// explained. It returns nil unless the property sees the scenario of each rerun, because the check may compare with that.
 func (c finalCase) repeatOwnCheck() *outcome.Outcome {
 	c.t.Helper()
 	if c.file != "" || c.unchangedSpace() == nil {

@@ -12,8 +12,9 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// Run gets only a scenario. But to draw it again with another TTL, it needs the choices from which Scenarios has made it. And a pause
-// that a generator has made excuses two holders, whereas one that the test has written doesn't. So the generators keep a log.
+// Run gets only a scenario. But to draw it again with another TTL, it needs the choices from which Scenarios has made it.
+// And a pause that a generator has made excuses two holders, whereas one that the test has written doesn't. So the
+// generators keep a log.
 
 // A generatedLog has what the generators Scenarios and Faults have returned in one test.
 type generatedLog struct {

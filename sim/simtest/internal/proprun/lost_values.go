@@ -10,9 +10,10 @@ import (
 )
 
 // A saved failure proves a fix only if the property draws the values with which it failed. Suppose that the bug needs 137
-// parcels, and the draw is narrowed to IntRange(1, 100). The file then passes with its bug. This file notices that, and writes:
+// parcels, and the draw is narrowed to IntRange(1, 100). The file then passes with its bug. This file notices that, and
+// writes:
 //
-//	testdata/driftlock/TestShip.json no longer replays its failure: the draw "parcels" gave 137 when the file was saved, and gives 9 now.
+//	TestShip.json no longer replays its failure: the draw "parcels" gave 137 when the file was saved, and gives 9 now.
 
 // A lostValue is a saved value that the property has not drawn again.
 type lostValue struct {
@@ -26,8 +27,11 @@ func lostValues(saved, replayed []drawn.Value) (lost []lostValue) {
 	unmatched := slices.Clone(replayed)
 	for _, was := range saved {
 		i := indexOfLabel(unmatched, was.Label)
-		if indexOfLabel(replayed, was.Label) < 0 { // a draw with a new label and the same value is taken for the renamed one
-			i = slices.IndexFunc(unmatched, func(v drawn.Value) bool { return v.Text == was.Text && indexOfLabel(saved, v.Label) < 0 })
+		// A draw with a new label and the same value is taken for the renamed one.
+		if indexOfLabel(replayed, was.Label) < 0 {
+			i = slices.IndexFunc(unmatched, func(v drawn.Value) bool {
+				return v.Text == was.Text && indexOfLabel(saved, v.Label) < 0
+			})
 		}
 		if i < 0 {
 			lost = append(lost, lostValue{Value: was})

@@ -20,7 +20,8 @@ import (
 //	No file: go tool replay run packed:… --test=TestJob
 //	Replay:  go tool replay run testdata/driftlock/TestJob.json
 //
-// In a module without the tool replay, they call go test. If replay has started the test, they repeat what the user has typed.
+// In a module without the tool replay, they call go test. If replay has started the test, they repeat what the user has
+// typed.
 
 // Commands builds the commands that repeat the runs of one test.
 type Commands struct {

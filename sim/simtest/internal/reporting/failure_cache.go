@@ -17,8 +17,8 @@ import (
 	"driftlock/sim/simtest/internal/testenv"
 )
 
-// After a fix, "replay diff FILE" shows where the new run diverges from the one that failed. The old code is gone by then, so each
-// failure leaves its trace in the user's cache folder, such as ~/.cache/driftlock-traces.
+// After a fix, "replay diff FILE" shows where the new run diverges from the one that failed. The old code is gone by
+// then, so each failure leaves its trace in the user's cache folder, such as ~/.cache/driftlock-traces.
 
 // A failureCache has the last failed run of each file of a test.
 type failureCache struct{ in testenv.Invocation }
@@ -49,7 +49,8 @@ func forgetOldTraces(folder string) {
 	const lifetime = 30 * 24 * time.Hour
 	entries, _ := os.ReadDir(folder) // the next failure tries again
 	for _, entry := range entries {
-		if info, err := entry.Info(); err == nil && traceName.MatchString(entry.Name()) && time.Since(info.ModTime()) > lifetime {
+		if info, err := entry.Info(); err == nil && traceName.MatchString(entry.Name()) &&
+			time.Since(info.ModTime()) > lifetime {
 			os.Remove(filepath.Join(folder, entry.Name()))
 		}
 	}

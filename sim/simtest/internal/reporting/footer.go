@@ -24,8 +24,8 @@ type Footer struct {
 	seedRow  string // or ""
 }
 
-// OfFile returns the footer for a file that has failed, and caches the run for "replay diff". The last line is the command that
-// replays the file, unless the user has just typed that.
+// OfFile returns the footer for a file that has failed, and caches the run for "replay diff". The last line is the
+// command that replays the file, unless the user has just typed that.
 func (f Footer) OfFile(o *outcome.Outcome, file string, why *explain.Explanation) string {
 	failureCache{f.in}.remember(o, file)
 	command := f.commands.Replay(o, file)
@@ -36,8 +36,8 @@ func (f Footer) OfFile(o *outcome.Outcome, file string, why *explain.Explanation
 	return text + f.commands.debugRow(file) + f.commands.momentRow(o, file) + prose.If(!f.in.IsAsked, ReplayRow(command))
 }
 
-// HTMLRow writes the HTML report of a run if the flag asks for it, and returns a line about that. Command repeats the run, and
-// atCommand shows its states.
+// HTMLRow writes the HTML report of a run if the flag asks for it, and returns a line about that. Command repeats the
+// run, and atCommand shows its states.
 func (f Footer) HTMLRow(o *outcome.Outcome, command, atCommand string, why *explain.Explanation) string {
 	if o.History == nil || f.in.HTML == "" {
 		return ""

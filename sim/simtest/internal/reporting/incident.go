@@ -12,8 +12,8 @@ import (
 	"driftlock/sim/simtest/internal/testenv"
 )
 
-// A search may find two holders in a run with five clients and a dozen faults. The user needs the two clients and the one pause
-// that matter. This file takes such a failure through its steps:
+// A search may find two holders in a run with five clients and a dozen faults. The user needs the two clients and the one
+// pause that matter. This file takes such a failure through its steps:
 //
 //  1. Confirm runs it again. If it recurs, it is saved as it is.
 //  2. Diagnose shrinks and explains it, replaces the saved file, and writes the report.
@@ -68,12 +68,14 @@ func (in Incident) saveUnshrunk(sc sim.Scenario) savedfile.File {
 	case in.File.Name == "":
 		return in.saver.SaveAtOnce(sc, prose.If(!in.IsOfProperty, in.Where))
 	case !in.IsOfProperty:
-		testenv.PrintNow(in.Reporter.T, in.File.Name+" was saved before its shrinking had finished, and is being shrunk now")
+		testenv.PrintNow(in.Reporter.T,
+			in.File.Name+" was saved before its shrinking had finished, and is being shrunk now")
 	}
 	return in.File
 }
 
-// Diagnose shrinks and explains the failure, and saves the result. Again is the command that finds the failure without a file.
+// Diagnose shrinks and explains the failure, and saves the result. Again is the command that finds the failure without a
+// file.
 func (in Incident) Diagnose(again string, shrink diagnosis.Shrinker) checkjob.Failure {
 	r, failure := in.Reporter, in.Failure
 	r.T.Helper()

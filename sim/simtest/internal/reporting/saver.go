@@ -15,7 +15,8 @@ import (
 	"driftlock/sim/simtest/internal/testenv"
 )
 
-// Shrinking takes up to 30 s, and the test binary may crash or be killed meanwhile. So a failure is saved twice: as it was found,
+// Shrinking takes up to 30 s, and the test binary may crash or be killed meanwhile. So a failure is saved twice: as it
+// was found,
 //
 //	TestJob: found a failure in scenario 7. It is saved in testdata/driftlock/TestJob.json. Looking for its cause
 //
@@ -77,7 +78,8 @@ func (s Saver) Save(
 	}
 	text, _ := savedfile.Text(sc) // Replace has had no error
 	if problem := s.diagnoser.WhyNotReplayed(o, text); problem != "" {
-		footer = fmt.Sprintf("The saved file may not reproduce the failure: %s. To find it again, run: %s\n", problem, again) + footer
+		footer = fmt.Sprintf("The saved file may not reproduce the failure: %s. To find it again, run: %s\n", problem,
+			again) + footer
 	}
 	return file, footer
 }

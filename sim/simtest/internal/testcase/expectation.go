@@ -68,7 +68,8 @@ func (x expectation) requireAccepted(o *outcome.Outcome) {
 	x.t.Helper()
 	sc, known := x.saved, x.accepted
 	isSaved := func(a config.Accepted) bool {
-		isMessage := sc.Expect == nil && !slices.Contains(o.Notes.Asserted, sc.FailedCheck) // of p.Fatalf, which may match in part
+		// Accept may name only a part of the message of p.Fatalf.
+		isMessage := sc.Expect == nil && !slices.Contains(o.Notes.Asserted, sc.FailedCheck)
 		return a.Name == sc.FailedCheck || isMessage && strings.Contains(sc.FailedCheck, a.Name)
 	}
 	hasRecurred := slices.ContainsFunc(o.Accepted, func(n int) bool { return isSaved(known[n]) })
