@@ -7,7 +7,6 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim"
-	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
 )
@@ -98,19 +97,9 @@ func (l *generatedLog) withStrictPauses(sc sim.Scenario) sim.Scenario {
 	if from != nil {
 		drawn = from.drawn
 	}
-	clients, _ := sc.Machines()
-	sc = sc.Clone()
-	for i, f := range sc.Faults {
+	isDrawn := func(f scenario.Fault) bool {
 		isSame := func(d scenario.Fault) bool { return idOf(d) == idOf(f) }
-		isDrawn := slices.ContainsFunc(drawn.Faults, isSame) || l.hasFault(f)
-		if !isDrawn && fault.Of(f.Kind).Has(fault.Stalls) && slices.Contains(clients, f.On) {
-			sc.Faults[i].Strict = true
-		}
+		return slices.ContainsFunc(drawn.Faults, isSame) || l.hasFault(f)
 	}
-	for i, a := range sc.Aimed {
-		if !slices.Contains(drawn.Aimed, a) && fault.Aimed(a.Kind).Like == fault.Pause {
-			sc.Aimed[i].Strict = true
-		}
-	}
-	return sc
+	return space.WithStrictPauses(sc.Clone(), isDrawn, drawn.Aimed)
 }
