@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"driftlock/internal/cmdline"
+	"driftlock/sim/scenario"
 
 	"pgregory.net/rapid"
 )
@@ -50,4 +51,26 @@ func TestFilesStayInTheirFolder(t *testing.T) {
 			t.Fatalf("%q and %q are kept in one file, %s", a, b, NameOf(a))
 		}
 	})
+}
+
+// Two branches have the same first failure, and each saves another. Their files must not conflict.
+func TestLaterFailuresGetDifferentNames(t *testing.T) {
+	defer func(home string) { Home = home }(Home)
+	names := map[string]bool{}
+	for _, clients := range []int{2, 3} {
+		Home = t.TempDir()
+		for _, sc := range []scenario.Scenario{scenario.Plain(1, 1), scenario.Plain(clients, 1)} {
+			file, err := SaveNew("TestX", sc)
+			if err != nil {
+				t.Fatal(err)
+			}
+			names[file.Name] = true
+		}
+		if files, _ := List("TestX"); len(files) != 2 {
+			t.Errorf("the test would replay %q", files)
+		}
+	}
+	if len(names) != 3 {
+		t.Errorf("want one common file and one for each branch, got %v", names)
+	}
 }
