@@ -47,9 +47,9 @@ func (b *budget) allows(part phase) bool {
 	return !b.timedOut[part]
 }
 
-// isSmall reports whether a failing run has only what its failure needs: it was shrunk to the end, or has one aimed fault and
-// no other. Only then may advice blame something just because the run has it. Otherwise a takeover of the lock at 3m22s
-// could be blamed for a batch that was written twice at 41s.
+// isSmall reports whether a failing run has only what its failure needs: it was shrunk to the end, or has one aimed
+// fault and no other. Only then may advice blame something just because the run has it. Otherwise a takeover of the
+// lock at 3m22s could be blamed for a batch that was written twice at 41s.
 func (b *budget) isSmall(o *outcome.Outcome) bool {
 	return !b.timedOut[shrinking] || o.HasOnlyAimedFaults() && len(o.Scenario.Aimed) == 1
 }

@@ -18,9 +18,9 @@ type Claim struct {
 	FormerFence uint64
 }
 
-// claims has the claims of one process, by key. Its goroutines, such as a holder and its watchdog, also use them without a
-// turn. The race detector must see none of this: it would order those goroutines, and miss their races. That rules out a map
-// with a mutex, so this is a hash trie that only grows.
+// claims has the claims of one process, by key. Its goroutines, such as a holder and its watchdog, also use them
+// without a turn. The race detector must see none of this: it would order those goroutines, and miss their races. That
+// rules out a map with a mutex, so this is a hash trie that only grows.
 type claims struct{ root atomic.Pointer[claimNode] }
 
 // A claimNode belongs to one key for good. Each two bits of another key's hash choose a child.

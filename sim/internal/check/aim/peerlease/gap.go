@@ -2,8 +2,9 @@ package peerlease
 
 // This file finds out how much earlier a holder must stop, once a run has shown that it outlasts a promise.
 //
-// The failing run doesn't tell. Shrinking has left it only as much drift as the failure needs, so its gap may be 31.7ms where
-// the worst clocks of the space give 80.1ms. Even the larger figure is too small in two cases, which further runs detect:
+// The failing run doesn't tell. Shrinking has left it only as much drift as the failure needs, so its gap may be 31.7ms
+// where the worst clocks of the space give 80.1ms. Even the larger figure is too small in two cases, which further runs
+// detect:
 //
 //   - The holder counts its lease from the reply. The gap then grows with each delay of the reply.
 //   - The promises differ in length, as when a voter counts ticks. Another promise may then leave a larger gap.
@@ -23,7 +24,7 @@ import (
 type Gap struct {
 	Size clock.Duration
 
-	// A run has shown that a late reply leaves the gap as it is, or that it widens the gap. Both are false if no run could tell.
+	// A run has shown that a late reply leaves the gap as it is, or widens it. Both are false if no run could tell.
 	CountsFromRequest, CountsFromReply bool
 
 	// OtherLength is the length of some promise that differs from the outlasted one, or 0 if no run had one.
