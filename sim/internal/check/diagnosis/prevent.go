@@ -32,7 +32,12 @@ func (d Diagnoser) setters(b *budget, o *outcome.Outcome, failing []scenario.Sce
 		violates func(scenario.Scenario) bool // nil: any scenario may
 		cure     string
 	}
-	drift := candidate{d.driftBound, outcome.Drifts, "stop the work earlier in each lease, to leave room for clocks that drift"}
+	bound := driftBound{
+		margins:   d.margins().known(),
+		hasSkew:   d.judge.SpaceSettings().Skew != nil,
+		isInSuite: d.judge.Config().Suite.IsSet,
+	}
+	drift := candidate{bound.setter, outcome.Drifts, "stop the work earlier in each lease, to leave room for clocks that drift"}
 	candidates := []candidate{
 		{d.durable, target.Forgets, "make the code tolerate a server that has lost its keys"},
 		drift,

@@ -1,5 +1,14 @@
 package diagnosis
 
+// This file finds out whether a check of the test has failed because Redis executed one command twice. For example:
+//
+//	0s  c1 sends INCR, and Redis executes it, but the reply gets lost
+//	3s  go-redis times out, and sends INCR again without telling its caller
+//
+// The experiment loses each retry, so that the caller gets an error, as it would without retries. The first attempt
+// keeps its fate, because one that arrives late may be the whole cause. If the run then passes, the repetition is to
+// blame.
+
 import (
 	"fmt"
 	"slices"
@@ -13,36 +22,41 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// retryAdvice names a command that took effect twice before a check of the test failed, if the run passes without the
-// retries. Otherwise it returns "". It names no option of the client, because a run doesn't show who has made the retry.
-func (d Diagnoser) retryAdvice(b *budget, o *outcome.Outcome) string {
+// A retryExperiment repeats a failing run without the retries of one command.
+type retryExperiment struct {
+	try           outcome.Try // returns nil if there is no time for a run
+	isInterrupted bool        // no run can be made
+}
+
+// advice names the command, or returns "". It names no option of the client, because a run doesn't show who has made
+// the retry.
+func (x retryExperiment) advice(o *outcome.Outcome) string {
 	if o.Kind != outcome.Fatal && !o.FailsCheck() {
 		return ""
 	}
-	if d.judge.IsInterrupted() { // no experiment can run, and the timeline of a long run would delay the report
+	if x.isInterrupted { // the timeline of a long run would only delay the report
 		return ""
 	}
-	r := o.Timeline().Repeated()
-	if r == nil || !d.passesWithoutRepeats(b, o, *r.Call) {
+	repeated := o.Timeline().Repeated()
+	if repeated == nil || !x.passesWithoutRetries(o, *repeated.Call) {
 		return ""
 	}
-	return fmt.Sprintf("make the %s%s safe to repeat: Redis has executed it twice. go-redis sends a command again after a timeout "+
-		"or a broken connection, and hides that", r.Name, prose.If(r.Site != "", " at "+r.Site))
+	return fmt.Sprintf("make the %s%s safe to repeat: Redis has executed it twice. go-redis sends a command again after a "+
+		"timeout or a broken connection, and hides that", repeated.Name, prose.If(repeated.Site != "", " at "+repeated.Site))
 }
 
-// passesWithoutRepeats loses each retry of a command, so that its sender gets an error, as it would without retries. The first
-// attempt keeps its fate: one that arrives late may be the whole cause.
-func (d Diagnoser) passesWithoutRepeats(b *budget, o *outcome.Outcome, first history.Call) bool {
+// passesWithoutRetries loses one retry after another, because each loss brings on the next retry.
+func (x retryExperiment) passesWithoutRetries(o *outcome.Outcome, first history.Call) bool {
 	for range mostAttempts {
 		retry := o.Timeline().ExecutedRetry(first)
 		if retry == nil {
 			return !o.Failed()
 		}
 		sc := withLostRequest(o, retry)
-		if sc.Check() != nil || !b.allows(preventing) {
+		if sc.Check() != nil {
 			return false
 		}
-		if o = d.try(sc); o.History == nil {
+		if o = x.try(sc); o == nil || o.History == nil {
 			return false
 		}
 	}
@@ -54,10 +68,10 @@ func withLostRequest(o *outcome.Outcome, r *timeline.Request) scenario.Scenario 
 	h, sc := o.History, o.Scenario.Clone()
 	n := slices.Index(h.Calls, *r.Call)
 	lost := new(target.New(sc, h, n)).Aim(fault.LostRequest, 0)
-	for _, s := range h.Strikes {
-		isSameCall := s.On == lost.On && s.Call == r.Name && s.Key == r.Key && int64(s.From) == r.At
-		if isSameCall && fault.Aimed(s.Kind).Victim != fault.Caller {
-			sc.Aimed[s.Index] = lost
+	for _, injected := range h.Strikes {
+		isSameCall := injected.On == lost.On && injected.Call == r.Name && injected.Key == r.Key && int64(injected.From) == r.At
+		if isSameCall && fault.Aimed(injected.Kind).Victim != fault.Caller {
+			sc.Aimed[injected.Index] = lost
 			return sc
 		}
 	}
