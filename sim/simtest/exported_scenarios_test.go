@@ -91,7 +91,7 @@ func exportsOf(t *testing.T, o *outcome.Outcome) map[string]sim.Scenario {
 	}
 
 	replace := func(sc *sim.Scenario) { *sc = o.Scenario.Clone() }
-	for found := range (sim.Search{Space: sim.Service().Edit(replace), Seeds: 1, Jobs: 1}).Run(t.Context(), sim.Do(ignoresItsLock)) {
+	for found := range (sim.Search{Space: sim.Service().Edit(replace), First: o.Scenario.Seed, Seeds: 1, Jobs: 1}).Run(t.Context(), sim.Do(ignoresItsLock)) {
 		exports["sim.Search"] = must(found.Scenario, found.Err)
 	}
 	g, err := tune.Experiment{

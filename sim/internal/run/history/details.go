@@ -57,6 +57,16 @@ type Remains struct {
 	Keys, Waits []string
 }
 
+// A KeyChange is what a Redis server has under a key after a command or a fault has changed it. Events tell only of locks.
+type KeyChange struct {
+	Step    int // the last event before it
+	At      int64
+	Node    int
+	Key     string
+	Content string // such as `= "7"` or "is a hash"; "": the key is gone
+	Expires int64  // a millisecond of the server's wall clock, or lockop.Forever
+}
+
 // A Gap is something that the code has asked for, and that the simulator lacks.
 type Gap struct {
 	Step int // of the event Noted that tells of it

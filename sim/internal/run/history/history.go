@@ -29,8 +29,9 @@ type History struct {
 	// Clues are texts about a failure that no event has, such as the inputs of the failing action. Package simtest sets them.
 	Clues []string `json:"-"`
 
-	Expectations int       // calls of Process.Eventually
-	Remains      []Remains // only in the runs that package simtest reports
+	Expectations int         // calls of Process.Eventually
+	Remains      []Remains   // only in the runs that package simtest reports
+	KeyChanges   []KeyChange // likewise
 
 	numbers map[string]Text // of Texts
 	hash    Hash

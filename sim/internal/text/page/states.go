@@ -8,6 +8,8 @@ import (
 	"compress/gzip"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
+	"math/bits"
+	"regexp"
 	"slices"
 	"time"
 
@@ -20,7 +22,7 @@ import (
 )
 
 const (
-	longRun        = 2_000 // steps; a longer run has states only around its violation, its leases and its faults
+	longRun        = 2_000 // steps; a longer run has states around its violation, its leases and its faults, and a sample of the rest
 	maxStatesBytes = 300_000
 
 	// Computing a state reads all earlier steps. maxStepsRead limits that work for all states of a long run together.
@@ -28,6 +30,7 @@ const (
 
 	linesAroundSubject = 60
 	linesAroundFault   = 10
+	spreadPerLine      = 4  // states throughout the run, for each of the linesAroundSubject
 	firstLeaseSteps    = 20 // a lease may have thousands of renewals, which would crowd out the other states
 )
 
@@ -62,12 +65,13 @@ type stop struct {
 
 // packStates returns the states at the stops of a page that has pageBytes without them. The states of a long run add
 // at most two thirds to the page, with base64's overhead.
-func packStates(h *history.History, stops []stop, s subject, pageBytes int) ([]byte, error) {
+func packStates(h *history.History, stops []stop, s subject, headline string, pageBytes int) ([]byte, error) {
 	limit := maxStatesBytes
-	wanted := byImportance(stops, s.at, leaseSteps(h, s), faultTimes(h), h.Len() > longRun)
+	first := slices.Concat(runStart, []position{{At: s.at}}, timesIn(headline, h.End))
+	wanted := byImportance(first, stops, s.at, leaseSteps(h, s), faultTimes(h), h.Len() > longRun)
 	if h.Len() > longRun {
 		limit = min(limit, pageBytes/2)
-		wanted = wanted[:min(len(wanted), len(runStart)+max(maxStepsRead/h.Len(), 1))]
+		wanted = wanted[:min(len(wanted), len(first)+max(maxStepsRead/h.Len(), 1))]
 	}
 	var all []state
 	for _, p := range wanted {
@@ -99,12 +103,40 @@ func compress(all []state) ([]byte, error) {
 // runStart has the earliest time and the earliest step. With their states, any other moment has an earlier state to show.
 var runStart = []position{{At: 0}, {Step: 1}}
 
-// byImportance returns the distinct positions that should have a state. The most important are the start of the run, the
-// subject and the steps of its leases, and then the stops nearest to the subject or a fault. With onlyNear, it leaves out the other stops.
+var durationText = regexp.MustCompile(`\b(\d+(\.\d+)?(h|ms|µs|ns|m|s))+\b`)
+
+// timesIn returns the times that a headline names, up to the end of the run. It rounds them, so no line may have just that time.
+func timesIn(headline string, end int64) (times []position) {
+	const most = 8 // the message of a check may list many
+	for _, text := range durationText.FindAllString(headline, most) {
+		if d, err := time.ParseDuration(text); err == nil && int64(d) <= end {
+			times = append(times, position{At: int64(d)})
+		}
+	}
+	return times
+}
+
+// spread returns the last stop up to the nth of the times 1/2, 1/4, 3/4, 1/8, 5/8, … of a run, counted from 1. However many
+// of these a page keeps, they cover the run evenly. The list must not be empty.
+func spread(stops []stop, n int) position {
+	end := stops[len(stops)-1].At
+	at, _ := bits.Mul64(uint64(end), bits.Reverse64(uint64(n)))
+	return stops[max(firstAfter(stops, int64(at))-1, 0)].position
+}
+
+// firstAfter returns the index of the first stop after a time.
+func firstAfter(stops []stop, at int64) int {
+	i, _ := slices.BinarySearchFunc(stops, at+1, func(s stop, at int64) int { return cmp.Compare(s.At, at) })
+	return i
+}
+
+// byImportance returns the distinct positions that should have a state. After the first ones come the subject and the steps of
+// its leases. Then the stops nearest to the subject or a fault take turns with stops throughout the run. With onlyNear, it leaves
+// out the other stops.
 //
 // Distance is counted in lines. It is counted once among all lines and once among the main lines, so that the reader can
 // step away from a violation whether details are shown or not.
-func byImportance(stops []stop, subject int64, ofLeases []position, faults []int64, onlyNear bool) (wanted []position) {
+func byImportance(first []position, stops []stop, subject int64, ofLeases []position, faults []int64, onlyNear bool) (wanted []position) {
 	main := slices.DeleteFunc(slices.Clone(stops), func(s stop) bool { return s.isDetail })
 	seen := map[position]bool{}
 	add := func(positions ...position) {
@@ -117,7 +149,7 @@ func byImportance(stops []stop, subject int64, ofLeases []position, faults []int
 	}
 	addAround := func(at int64, distance int) {
 		for _, list := range [][]stop{main, stops} {
-			after, _ := slices.BinarySearchFunc(list, at+1, func(s stop, at int64) int { return cmp.Compare(s.At, at) })
+			after := firstAfter(list, at)
 			for _, i := range []int{after - 1 - distance, after + distance} {
 				if 0 <= i && i < len(list) {
 					add(list[i].position)
@@ -127,11 +159,14 @@ func byImportance(stops []stop, subject int64, ofLeases []position, faults []int
 	}
 	const mostFaults = 20
 	faults = nearest(faults, mostFaults, func(at *int64) int64 { return span{*at, *at}.distance(subject) })
-	add(runStart...)
+	add(first...)
 	for distance := range linesAroundSubject {
 		addAround(subject, distance)
 		if distance == 0 {
 			add(ofLeases[:min(len(ofLeases), firstLeaseSteps)]...)
+		}
+		for i := 1; i <= spreadPerLine && len(stops) > 0; i++ {
+			add(spread(stops, distance*spreadPerLine+i))
 		}
 		if distance >= linesAroundFault {
 			continue

@@ -5,9 +5,11 @@ import (
 	"compress/gzip"
 	"encoding/base64"
 	"encoding/json/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"driftlock/sim/scenario"
 )
@@ -65,7 +67,7 @@ func TestLongRunHasStatesAroundItsViolationAndFaults(t *testing.T) {
 			}
 		}
 	}
-	if len(texts) > len(c.Lines)/10 {
+	if len(texts) > len(c.Lines)/5 {
 		t.Errorf("%d of %d lines have a state", len(texts), len(c.Lines))
 	}
 }
@@ -98,5 +100,27 @@ func TestLongRunHasStatesAtItsStartAndAtGrantsAndRenewals(t *testing.T) {
 	}
 	if found < 4 {
 		t.Errorf("the lease has only %d grants and renewals", found)
+	}
+}
+
+func TestLongRunHasStatesThroughoutAndAtItsHeadline(t *testing.T) {
+	t.Parallel()
+	text, c := render(t, longRunScenario())
+	texts, stops := statesOf(t, c), c.stops()
+	end, latest := stops[len(stops)-1].At, int64(0)
+	for _, s := range stops {
+		if texts[s.position] != "" {
+			latest = s.At
+		}
+		if s.At-latest > end/16 {
+			t.Fatalf("in a run of %v, the state for %v is from %v", time.Duration(end), time.Duration(s.At), time.Duration(latest))
+		}
+	}
+	named := regexp.MustCompile(`id="headline".* until ([\d.m]+s)`).FindStringSubmatch(string(text))
+	if named == nil {
+		t.Fatal("the headline names no time")
+	}
+	if at, _ := time.ParseDuration(named[1]); texts[position{At: int64(at)}] == "" {
+		t.Errorf("%s has no state", named[1])
 	}
 }

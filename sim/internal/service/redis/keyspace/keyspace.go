@@ -99,7 +99,10 @@ func Of(machine endpoint.Machine) *Keyspace {
 }
 
 // Changed implements node.Observer.
-func (ks *Keyspace) Changed(name string) { ks.OnChange(ks.keyOf(name)) }
+func (ks *Keyspace) Changed(name string) {
+	ks.machine.NoteChange(name)
+	ks.OnChange(ks.keyOf(name))
+}
 
 // RolledBack implements node.Observer.
 func (ks *Keyspace) RolledBack(to int64) { ks.contents.rollBack(to) }

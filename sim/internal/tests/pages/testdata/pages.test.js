@@ -27,8 +27,17 @@ async function checkCalls(page) {
     check(calls.filter((call) => call.includes(command)).length === 2, `both clients call ${command}`);
   }
   check(calls.every((call) => call.includes('pages_test.go:')), 'each call has its line of code');
+  check(/Line:\s*pages_test\.go:\d+/.test(text('#reasons')), 'the header has the line of the check');
+  check(/Redis:\s*A: "visits" = "1"/.test(text('#reasons')), 'and what is in Redis');
+  page.click('.row.failure.note');
+  await checkState(page);
+  check(/Redis: +A +"visits" += "1" +no TTL/.test(text('#state-text')), 'the state has a key that is no lock');
   page.click('.row.round-trip.write');
   await checkState(page);
+  const [, step] = text('.chosen .step').split('#');
+  const inFlight = new RegExp(`GETSET.*sent at step ${step?.trim()},`);
+  check(inFlight.test(text('#state-text')), 'a call has the step at which it was sent');
+  check(text('#state-text').includes('no server has a key'), 'and has not taken effect then');
   check(box('.chosen').bottom <= box('#state').top + 1, 'the panel does not cover the chosen row');
 }
 

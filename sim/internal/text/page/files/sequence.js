@@ -89,12 +89,14 @@ function has(row, word) {
 }
 
 /**
- * Chooses the last row up to a step or time, and returns it. The panel shows that very position, which may have no row.
+ * Chooses the row of a step, or else the last row up to a step or time, and returns it. The panel shows that
+ * very position, which may have no row.
  * @param {import('./state.js').Position} position
  */
 function goTo(position) {
   const { step, at } = position;
-  const row = allRows.findLast((row) => {
+  const numbered = allRows.find((row) => step > 0 && positionOf(row).step === step && row.querySelector('.step'));
+  const row = numbered ?? allRows.findLast((row) => {
     const own = positionOf(row);
     return step ? own.step > 0 && own.step <= step : own.at <= at;
   });

@@ -1,6 +1,6 @@
 // The panel with the state of every machine at the selected step. Go has written its text, as it does for --at.
 import { byId, html, writeCommand } from '../../web/files/dom.js';
-import { parseDuration } from '../../web/files/plot.js';
+import { duration, parseDuration } from '../../web/files/plot.js';
 
 /**
  * The Go types of the same names explain the fields.
@@ -106,7 +106,9 @@ export async function showState(position, caption) {
   if (call !== statePanel.calls) return;
 
   const how = pageStates.command ? 'run' : 'replay the scenario with';
-  const substitute = earlier ? `Below is an earlier state, from ${positionName(earlier)}. ` : '';
+  const gap = earlier ? position.at - earlier.moment.at : 0;
+  const age = gap > 0 ? `, which is ${duration(gap)} older` : '';
+  const substitute = earlier ? `Below is an earlier state, from ${positionName(earlier)}${age}. ` : '';
   const lack = `${substitute}This page doesn't have the state at ${positionName(position)}. To see it, ${how}`;
   byId('state-note').textContent = text ? `To print this, ${how}` : lack;
   byId('state-source').classList.toggle('notice', !text);
