@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
@@ -39,7 +40,7 @@ func lastTenth(length int64) int64 { return length / 10 }
 
 // isNearDeadline reports whether a lease was held into the last tenth of its validity. The TTL is 0 if it is not known.
 func (c *deadlineCheck) isNearDeadline(lease *verdict.Lease, ttl time.Duration) bool {
-	if isNever(lease.Deadline) {
+	if arith.IsEndless(lease.Deadline) {
 		return c.hasKeyExpired(lease)
 	}
 	if ttl == 0 && len(c.verdict.TTLs) > 0 {

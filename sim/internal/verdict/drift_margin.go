@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/scenario"
 )
 
@@ -40,7 +41,7 @@ func (v Verdict) DriftMargin() (least time.Duration, ok bool) {
 
 // expiry returns the field Expires of a lease whose ExclusionEnds is set.
 func (c *Checker) expiry(l *Lease) int64 {
-	if l.mustBlock == 0 || l.Deadline > scenario.Never/2 {
+	if l.mustBlock == 0 || arith.IsEndless(l.Deadline) {
 		return 0
 	}
 	ends := make([]int64, 0, 16) // by server or voter: when it would have ceased to keep others out

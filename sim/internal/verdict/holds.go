@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/scenario"
@@ -18,7 +19,7 @@ func (c *Checker) noteOverstated(grant *history.Event) {
 		return
 	}
 	l := c.leaseOf(grant)
-	if l.Deadline > scenario.Never/2 {
+	if arith.IsEndless(l.Deadline) {
 		return
 	}
 	expires := c.excluded(l)

@@ -6,6 +6,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/lock/defaults"
+	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
@@ -57,7 +58,7 @@ func (g restartGuarantee) isCoveredByWait(l *Lease, ttl time.Duration, at int64)
 	wait := min(ttl, defaults.LongestRestartWait)
 	uncovered := g.sc.Lock.Trust(clock.Duration(ttl)) - g.sc.Lock.Trust(clock.Duration(wait))
 	holder := g.clock(int(l.grant.Client))
-	left := holder.At(min(l.Deadline, scenario.Never/4)) - holder.At(at)
+	left := holder.At(arith.Finite(l.Deadline)) - holder.At(at)
 	return left >= int64(uncovered)
 }
 

@@ -3,10 +3,10 @@ package coverage
 import (
 	"slices"
 
+	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/verdict"
-	"driftlock/sim/scenario"
 )
 
 // A search can pass without putting the lock to any test. This file finds the two plainest cases, which need nothing but
@@ -50,7 +50,7 @@ func endsInFirstLease(h *history.History, v *verdict.Verdict) bool {
 		return false
 	}
 	first, until := &v.Leases[0], int64(h.Scenario.Until)
-	hasDeadline := !first.Inferred() && first.Deadline < scenario.Never/2
+	hasDeadline := !first.Inferred() && !arith.IsEndless(first.Deadline)
 	if !hasDeadline || first.TrustEnds < until || h.End < until {
 		return false
 	}

@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/scenario"
 
@@ -41,7 +42,7 @@ func (p *Process) hasCalledWallClock() bool { return p.w.clockReads.wall.Load()&
 // clock it is from.
 func (p *Process) heldReading(t time.Time) int64 {
 	switch {
-	case t.Sub(wallEpoch(p.w.Scenario.Date)) > scenario.Never/2: // such as the year 9999, whose reading would overflow
+	case arith.IsEndless(int64(t.Sub(wallEpoch(p.w.Scenario.Date)))): // such as the year 9999, whose reading would overflow
 		return scenario.Never
 	case t.Location() == ofClients || isFromWallClock(t) || p.w.onMachines():
 		return p.reading(t)
