@@ -112,7 +112,7 @@ func (in *Injector) Request(p *world.Process, to int, c history.Call, disturb fu
 			call.Reply = reply
 			call.Result = cmp.Or(call.Result, history.Succeeded) // a database may already have set the result
 			call.Trip.Returned = callinfo.Instant{Step: w.History.Len(), At: w.Now}
-			w.Rules().Notes.Answer(position, w.Now)
+			w.Rules().Output.Notes.Answer(position, w.Now)
 		}
 		if returned != nil {
 			returned()
@@ -140,7 +140,7 @@ func (in *Injector) crashReceiver(to int, c *history.Call) {
 // by its position in the history.
 func (in *Injector) DelayCommit(p *world.Process, position int) time.Duration {
 	w := in.world
-	w.Rules().Notes.Commit(position)
+	w.Rules().Output.Notes.Commit(position)
 	call := &w.History.Calls[position]
 	call.Trip.Wrote = true
 	for _, f := range in.index.others {

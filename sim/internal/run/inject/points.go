@@ -133,7 +133,7 @@ func (x *watcher) Ticks(at callsite.Point) (ticks bool) {
 
 // recordInjection adds each visit that a fault hits to the notes, and the first one to the history.
 func (x *watcher) recordInjection(f *aimedFault, visit notes.Visit) {
-	x.world.Rules().Notes.AddStruck(f.position, visit)
+	x.world.Rules().Output.Notes.AddStruck(f.position, visit)
 	if f.wasInjected() {
 		return
 	}
@@ -166,7 +166,7 @@ func (x *watcher) count(at callsite.Point) notes.Visit {
 func (x *watcher) survey(visit notes.Visit, contended bool) {
 	x.forgetEarlierInstant()
 	if contended {
-		x.world.Rules().Notes.AddContended(visit)
+		x.world.Rules().Output.Notes.AddContended(visit)
 	} else if len(x.uncontended) < maxUncontended {
 		x.uncontended = append(x.uncontended, visit)
 	}
@@ -176,7 +176,7 @@ func (x *watcher) survey(visit notes.Visit, contended bool) {
 func (x *watcher) Wakes() {
 	x.forgetEarlierInstant()
 	for _, visit := range x.uncontended {
-		x.world.Rules().Notes.AddContended(visit)
+		x.world.Rules().Output.Notes.AddContended(visit)
 	}
 	x.uncontended = x.uncontended[:0]
 }

@@ -48,14 +48,14 @@ func (w *World) planRecovery() {
 		if w.Mode().Inspect {
 			w.noteWaiting()
 		}
-		w.rules.Notes.EndTimers()
+		w.rules.Output.Notes.EndTimers()
 		w.noteWaits()
 		if len(w.expected) == 0 {
 			return
 		}
 		c := w.Observer()
 		for _, x := range w.expected { // each in a process of its own, so that one that waits holds up no other
-			observer, judged := w.newProcess(c, c.Conf.Name), w.rules.Notes.BeginCheck(x.what)
+			observer, judged := w.newProcess(c, c.Conf.Name), w.rules.Output.Notes.BeginCheck(x.what)
 			c.Begin()
 			w.driver.Start(observer, func() { w.check(observer, x, judged) })
 		}

@@ -24,11 +24,11 @@ func (p *Process) Inputs() *inputs.Source {
 	}
 	w.inputs = inputs.New(&w.Scenario)
 	w.inputs.Test = w.rules.Test
-	if alarms := w.rules.Alarms; alarms != nil {
+	if alarms := w.rules.Output.Alarms; alarms != nil {
 		w.inputs.Misused = alarms.Misused
 	}
-	if w.rules.Notes != nil {
-		w.rules.Notes.Inputs = w.inputs
+	if w.rules.Output.Notes != nil {
+		w.rules.Output.Notes.Inputs = w.inputs
 	}
 	return w.inputs
 }
@@ -50,7 +50,7 @@ func (w *World) actionOfCaller() *inputs.Step {
 // the run, except in a function given to Cleanup.
 func (p *Process) NoteModelUse(use notes.ModelUse) {
 	w := p.w
-	if w.rules.Notes == nil || w.ending.over.Load() && !w.ending.cleaning.Load() {
+	if w.rules.Output.Notes == nil || w.ending.over.Load() && !w.ending.cleaning.Load() {
 		return
 	}
 	w.mu.Lock()
@@ -63,7 +63,7 @@ func (p *Process) NoteModelUse(use notes.ModelUse) {
 			told.IsDone = !told.IsUnknown && !told.IsRefused
 		}
 	}
-	w.rules.Notes.Model.Add(action, use)
+	w.rules.Output.Notes.Model.Add(action, use)
 }
 
 // choiceBits is how many bits of their first choices clients repeat from each other, if the scenario's inputs say so. That is
@@ -97,7 +97,7 @@ func (p *Process) countRand(label string, below int64) (nth uint64, chosenBits i
 	if below <= inputs.MostChoices {
 		p.chosenBits += bits.Len64(uint64(below - 1))
 	}
-	if notes := p.w.rules.Notes; notes != nil && below > 1 {
+	if notes := p.w.rules.Output.Notes; notes != nil && below > 1 {
 		notes.FewestChoices = min(cmp.Or(notes.FewestChoices, below), below)
 	}
 	return p.drawn[label], p.chosenBits

@@ -38,7 +38,7 @@ func (b LockBuilder) Witness(lock any, servers, db int, key string) any {
 // recognised one.
 func (b LockBuilder) NoteOwner(owner string, servers int) {
 	if b.isQuorumJudged(servers) {
-		b.p.w.rules.RedlockOwners.Store(owner, true)
+		b.p.w.rules.Output.RedlockOwners.Store(owner, true)
 	}
 }
 

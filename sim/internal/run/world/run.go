@@ -174,7 +174,7 @@ func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
 	w.reset(r.opts.most)
 	if err := r.drive(w); w.adoptsRegistry(err) {
 		w.driver.Close()
-		w.rules.Notes.Reset()
+		w.rules.Output.Notes.Reset()
 		return r.Run(sc)
 	} else if err != nil {
 		return nil, err
@@ -207,7 +207,7 @@ func (w *World) adoptsRegistry(err error) bool {
 
 func (r *Runner) newWorld() *World {
 	w := &World{Cluster: new(cluster.Cluster), locker: r.opts.locker, rules: r.opts.rules, runsSteps: r.Steps()}
-	w.resources.fences, w.rules.RedlockOwners = map[string]uint64{}, new(sync.Map)
+	w.resources.fences, w.rules.Output.RedlockOwners = map[string]uint64{}, new(sync.Map)
 	w.beliefs = belief.NewTracker(w.Cluster)
 	w.driver = withDefaults(r.opts.driver(w))
 	w.CallLog, w.injector = calllog.New(), r.opts.injector(w)
@@ -251,7 +251,7 @@ func (r *Runner) drive(w *World) (failure error) {
 	if r.opts.reachedMost != nil && w.History.Len() == r.opts.most {
 		r.opts.reachedMost(w.History.Expected())
 	}
-	w.CallLog.Locate(&w.History, w.rules.Notes)
+	w.CallLog.Locate(&w.History, w.rules.Output.Notes)
 	if aborted := w.ending.aborted.Load(); aborted != nil {
 		w.driver.Close()
 		r.last = &w.History

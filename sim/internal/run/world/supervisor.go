@@ -88,7 +88,7 @@ func (w *World) Quit(c *cluster.Client, exit Exit) {
 		return
 	default:
 		if exit.Failed {
-			w.rules.Notes.AddExit(c.ID, exit.How)
+			w.rules.Output.Notes.AddExit(c.ID, exit.How)
 		}
 		program.restart = supervisor.restart(c.ID, program.began, w.Now, rules.CalmFrom(&w.Scenario))
 	}

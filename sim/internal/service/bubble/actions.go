@@ -37,7 +37,7 @@ func (p process) noteDial(s *socket) {
 	if to == p.client.ID || p.d.w.Scenario.Clients[to].Host {
 		return
 	}
-	p.d.w.Rules().Notes.Dial(s.kernel.Remote.Port)
+	p.d.w.Rules().Output.Notes.Dial(s.kernel.Remote.Port)
 	if p.client.Conf.User {
 		s.peers.ofUsers = append(s.peers.ofUsers, s)
 	}

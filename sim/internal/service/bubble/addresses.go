@@ -106,7 +106,7 @@ func (p process) Lookup(host string) (net.IP, error) {
 		return ip, nil
 	}
 	p.d.AtRest(func() {
-		p.d.w.Rules().Notes.AddUnreached(host, "the look-up of that name failed, because "+p.unknown())
+		p.d.w.Rules().Output.Notes.AddUnreached(host, "the look-up of that name failed, because "+p.unknown())
 	})
 	return nil, &net.DNSError{Err: p.unknown(), Name: host, IsNotFound: true}
 }

@@ -135,7 +135,7 @@ func (p process) prepare(ctx context.Context, d *dial) error {
 		p.noteFailedDial()
 		p.d.Later(p.p, func() {
 			p.d.w.Record(p.p, history.Event{Kind: history.Noted}, "", "", "dial "+d.address+": "+why)
-			p.d.w.Rules().Notes.AddUnreached(p.asAllowed(d.address), why)
+			p.d.w.Rules().Output.Notes.AddUnreached(p.asAllowed(d.address), why)
 		})
 		return err
 	}

@@ -41,7 +41,7 @@ func (p process) finishLine() {
 // FailsTest implements scheduler.Process.
 func (p process) FailsTest() bool {
 	p.d.fleet.Acquire()
-	notes := p.d.w.Rules().Notes
+	notes := p.d.w.Rules().Output.Notes
 	if notes == nil || !notes.SparesTest {
 		return false
 	}

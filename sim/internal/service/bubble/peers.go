@@ -78,9 +78,9 @@ func (p process) Listen(config *net.ListenConfig, network string, at *net.TCPAdd
 	if err != nil {
 		return nil, err
 	}
-	p.d.w.Rules().Notes.AddListener(p.client.ID)
+	p.d.w.Rules().Output.Notes.AddListener(p.client.ID)
 	if !p.client.Conf.Host {
-		p.d.w.Rules().Notes.Listen(p.client.ID, kernel.Local.Port, p.d.Now())
+		p.d.w.Rules().Output.Notes.Listen(p.client.ID, kernel.Local.Port, p.d.Now())
 	}
 	l := p.newSocket(kernel)
 	n.listeners = append(n.listeners, l)
@@ -111,7 +111,7 @@ func (s *socket) request(ctx context.Context, call history.Call, goroutine strin
 	}
 	answered = inject.Of(s.d.w).Request(from, k.Other, call, s.disturb)
 	s.calledAs = len(s.d.w.History.Calls)
-	s.silence = cmp.Or(s.silence, s.d.w.Rules().Notes.ClaimSilence())
+	s.silence = cmp.Or(s.silence, s.d.w.Rules().Output.Notes.ClaimSilence())
 	r := &request{From: from, Goroutine: goroutine, Step: s.d.w.History.Len() + 1, Call: s.calledAs - 1, For: s.d.Serving(ctx)}
 	r.Action = s.d.Action()
 	if s.calls != nil {
@@ -151,7 +151,7 @@ func (d *machineDriver) Serving(ctx context.Context) *request {
 // Handle implements scheduler.Process.
 func (p process) Handle(ctx context.Context) (_ context.Context, finished func(panicked any)) {
 	p.d.fleet.Acquire()
-	p.d.w.Rules().Notes.AddHandler(p.client.ID)
+	p.d.w.Rules().Output.Notes.AddHandler(p.client.ID)
 	r := p.d.Serving(context.Background())
 	if r != nil {
 		ctx = context.WithValue(ctx, requestKey{}, r)

@@ -167,7 +167,7 @@ func (c *conn) Write(b []byte) (int, error) {
 	}
 	if n > 0 && c.foreign != "" {
 		why := "the code spoke " + c.foreign + " to it, but it is a Redis server, and has no TLS"
-		c.d.w.Rules().Notes.AddUnreached(fmt.Sprintf("%s:%d", c.name, endpoint.Port), why)
+		c.d.w.Rules().Output.Notes.AddUnreached(fmt.Sprintf("%s:%d", c.name, endpoint.Port), why)
 	}
 	for i := range m.Calls {
 		m.Calls[i].At = c.d.driver.Now()
@@ -179,7 +179,7 @@ func (c *conn) Write(b []byte) (int, error) {
 	var silence *notes.Silence
 	if n > 0 && !m.Setup && c.open() {
 		onReply = inject.Of(c.d.w).Aim(c.p, c.at, m.Calls...)
-		silence = c.d.w.Rules().Notes.ClaimSilence()
+		silence = c.d.w.Rules().Output.Notes.ClaimSilence()
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

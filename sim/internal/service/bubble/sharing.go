@@ -17,7 +17,7 @@ func (d *core) noteUse(opener *world.Process, address func() string) {
 	if !onMachine || user.client == owner || d.w.History.Closed || user.d.enterCheck() {
 		return
 	}
-	d.w.Rules().Notes.AddSharing(notes.Sharing{
+	d.w.Rules().Output.Notes.AddSharing(notes.Sharing{
 		User: user.client.Conf.Name, Owner: owner.Conf.Name, Address: address(), Stack: callsite.Here(),
 	})
 }
@@ -27,5 +27,5 @@ func (p process) UsesPath(name string, creates, writes bool) {
 	if p.d.enterCheck() || p.d.w.History.Closed {
 		return
 	}
-	p.d.w.Rules().Notes.AddPath(filepath.Clean(name), p.client.Conf.Name, creates, writes)
+	p.d.w.Rules().Output.Notes.AddPath(filepath.Clean(name), p.client.Conf.Name, creates, writes)
 }

@@ -119,14 +119,14 @@ func (s *socket) Read(b []byte) (int, error) {
 func (s *socket) noteWait() {
 	s.silence.Reads()
 	if w := s.d.w; s.calledAs > 0 && !w.History.Closed {
-		w.Rules().Notes.Await(s.calledAs - 1)
+		w.Rules().Output.Notes.Await(s.calledAs - 1)
 	}
 }
 
 // giveUp notes that the code no longer waits for the reply to its last call.
 func (s *socket) giveUp() {
 	if w := s.d.w; s.calledAs > 0 && !w.History.Closed {
-		w.Rules().Notes.GiveUp(s.calledAs-1, s.d.Now())
+		w.Rules().Output.Notes.GiveUp(s.calledAs-1, s.d.Now())
 	}
 }
 
@@ -159,7 +159,7 @@ func (s *socket) RawRead(try func(fd uintptr) bool) error {
 // WantsDescriptor implements scheduler.Process. The run goes on, because code may do without the descriptor.
 func (p process) WantsDescriptor() {
 	p.d.fleet.Acquire()
-	if notes := p.d.w.Rules().Notes; notes != nil {
+	if notes := p.d.w.Rules().Output.Notes; notes != nil {
 		notes.WantedDescriptor = p.client.Conf.Name
 	}
 }

@@ -167,7 +167,7 @@ func (p process) TimesOut(client fmt.Stringer) bool {
 func (p process) Store(host string) (state world.StoreState) {
 	p.d.fleet.Acquire()
 	w := p.d.w
-	w.Rules().Notes.ReadStore()
+	w.Rules().Output.Notes.ReadStore()
 	for id, c := range w.Scenario.Clients {
 		if c.Name == host {
 			state.Now = time.Unix(0, arith.Epoch(w.Scenario.Date)+w.Current(id).Wall.At(p.d.Now()))

@@ -17,7 +17,7 @@ func TestAbandonedTickerFiresRarely(t *testing.T) {
 	for period := time.Hour; period >= time.Microsecond; period /= 7 {
 		noted := new(notes.Notes)
 		abandons := sim.Do(func(p *sim.Process) { p.Clock().NewTicker(period) })
-		noting := world.WithRules(func(c *config.Config) { c.Mode, c.Notes = new(config.Mode), noted })
+		noting := world.WithRules(func(c *config.Config) { c.Mode, c.Output.Notes = new(config.Mode), noted })
 		if _, err := sim.Test(scenario.Plain(1, 1), abandons, noting, simtest.InBubble(t)); err != nil {
 			t.Fatal(err)
 		}

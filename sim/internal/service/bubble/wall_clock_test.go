@@ -66,7 +66,7 @@ func TestNotesSayWhetherADateWasRead(t *testing.T) {
 			"WallClock": {func(p *sim.Process) { p.WallClock() }, true},
 		} {
 			var noted notes.Notes
-			withNotes := world.WithRules(func(c *config.Config) { c.Notes, c.Mode = &noted, new(config.Mode) })
+			withNotes := world.WithRules(func(c *config.Config) { c.Output.Notes, c.Mode = &noted, new(config.Mode) })
 			if _, err := sim.Run(scenario.Plain(2, 1), append(driver, withNotes, sim.Do(c.code))...); err != nil {
 				t.Fatal(err)
 			}
