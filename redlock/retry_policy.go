@@ -21,7 +21,7 @@ import (
 type RetryPolicy func(n int, err error) (least, most time.Duration, again bool)
 
 // defaultRetry is the backoff between two attempts.
-var defaultRetry = Backoff(10*time.Millisecond, defaults.LongestBackoff)
+var defaultRetry = Backoff(defaults.ShortestBackoff, defaults.LongestBackoff)
 
 // NoRetry makes one attempt.
 func NoRetry() RetryPolicy {
