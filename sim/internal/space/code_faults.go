@@ -78,5 +78,5 @@ func (sp *Space) mayTick(sc scenario.Scenario) bool {
 	case lacksDrift || lacksSkew:
 		return false
 	}
-	return sp.allowsAimed(pause.Kind) && sp.editsSpare(sc, pause, 0)
+	return sp.allowsAimed(pause.Kind) && sp.edits.allowAimed(sc, pause, 0, sp.always)
 }

@@ -125,7 +125,7 @@ func (sp *Space) checkService() error {
 
 // service adds the calm time, and draws when the clients start.
 func (d *draft) service() {
-	ttls := append([]time.Duration{time.Duration(d.ttl), time.Duration(d.other)}, d.timeScales()...)
+	ttls := append([]time.Duration{time.Duration(d.ttl), time.Duration(d.extensionTTL)}, d.timeScales()...)
 	longest := clock.Duration(min(slices.Max(ttls), maxTTL))
 	longestJob := longest // a job that is shut down may take as long as its own lease, whatever the TTL of the space
 	for _, ttl := range d.sp.asked {
