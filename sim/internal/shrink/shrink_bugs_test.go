@@ -35,10 +35,10 @@ func TestShrunkBugsAreNotExcused(t *testing.T) {
 	testkit.Thorough(t)
 	withShortMarks := world.LockedBy(func(p *world.Process) redlock.Locker { return shortMarks{p.Lock()} })
 	bugs := []plantedBug{
-		{name: "short marks", space: space.Schedules(), options: []world.Option{withShortMarks}},
-		{name: flaw.DriftAdded, space: space.Tame(), isFlaw: true},
-		{name: flaw.HalfQuorum, space: space.Tame(), isFlaw: true},
-		{name: flaw.ReleaseWithoutCompare, space: space.Faulty(), isFlaw: true},
+		{name: "short marks", space: space.Schedules().VaryLock(), options: []world.Option{withShortMarks}},
+		{name: flaw.DriftAdded, space: space.Tame().VaryLock(), isFlaw: true},
+		{name: flaw.HalfQuorum, space: space.Tame().VaryLock(), isFlaw: true},
+		{name: flaw.ReleaseWithoutCompare, space: space.Faulty().VaryLock(), isFlaw: true},
 	}
 	for _, bug := range bugs {
 		t.Run(bug.name, func(t *testing.T) {

@@ -115,7 +115,7 @@ func TestShrinkKeepsABug(t *testing.T) {
 		t.Run(flaw, func(t *testing.T) {
 			t.Parallel()
 			for seed := range uint64(5000) {
-				sc := space.Generate(space.DriftCovered().Without("loss"), seed)
+				sc := space.Generate(space.DriftCovered().VaryLock().Without("loss"), seed)
 				sc.Lock.Kind, sc.Lock.Flaws = scenario.KindFlawed, []string{"lockstep-retry", flaw, "anchor-at-first-try"}
 				v, err := outcome.Test(sc)
 				if err != nil {
