@@ -96,7 +96,7 @@ func turnOn(key string) []scenario.Step {
 
 // turns has two clients that take the lock on five servers n times each.
 func turns(n int) scenario.Scenario {
-	sc := scenario.Plain(2, 5)
+	sc := plain(2, 5)
 	sc.Until, sc.Lock.Retry = scenario.MaxSpan/2, scenario.Retry{Min: 50 * millisecond, Max: 250 * millisecond}
 	for i := range sc.Clients {
 		c := &sc.Clients[i]

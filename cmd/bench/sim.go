@@ -103,7 +103,7 @@ func speedOf(run func(seed uint64) error) func() (float64, error) {
 // fast or slow.
 func reference(seed uint64) sim.Scenario {
 	const ms = clock.Duration(time.Millisecond)
-	sc := scenario.Plain(3, 5)
+	sc := plain(3, 5)
 	sc.Seed, sc.Until, sc.Lock.TTL, sc.Lock.Retry = seed, 30_000*ms, 1000*ms, scenario.Retry{Min: ms, Max: 20 * ms}
 	for i, ppm := range []clock.Drift{-5000, -2500, 0, 2500, 5000} {
 		sc.Nodes[i].Clock.Rate = (ppm * clock.PPM).Rate()
@@ -192,4 +192,15 @@ func inTest(measure func(*testing.T) error) error {
 	}}
 	testing.Main(func(string, string) (bool, error) { return true, nil }, []testing.InternalTest{test}, nil, nil)
 	return nil
+}
+
+// plain is scenario.Plain with fixed timeouts, and without the wait after a restart. So a change of the lock's defaults does
+// not change what is measured.
+func plain(clients, servers int) sim.Scenario {
+	sc := scenario.Plain(clients, servers)
+	sc.Lock.DefaultTimeouts, sc.Lock.NodeTimeout, sc.Lock.GiveUp = false, 50*millisecond, 500*millisecond
+	for i := range sc.Nodes {
+		sc.Nodes[i].TellsStart = false
+	}
+	return sc
 }
