@@ -119,7 +119,6 @@ func TestShrinkingKeepsTheDefaultsOfProduction(t *testing.T) {
 	sc := scenario.Plain(2, 1)
 	sc.Drift("c1", -5*clock.Percent)
 	sc.Crash("A", 20*time.Second, 2*time.Second)
-	sc.Lock.Retry.SkipsPolls = true
 	small, err := shrink.Violation(t.Context(), space.Tame().Nodes(1, 1), sc, scenario.TrustedTooLong)
 	if err != nil {
 		t.Fatal(err)

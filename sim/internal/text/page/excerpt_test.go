@@ -38,8 +38,9 @@ func longPage(t *testing.T) (string, chart) { return render(t, longRunScenario()
 // longRunScenario returns a minute of contention, in the middle of which all servers lose their keys.
 func longRunScenario() scenario.Scenario {
 	sc := scenario.Plain(3, 3)
+	sc.Lock.Retry = scenario.Retry{Min: 5e6, Max: 50e6} // the many attempts make the run long
 	for i := range 3 {
-		sc.Clients[i].Repeat, sc.Clients[i].Steps[1].For = 100, 4e9
+		sc.Clients[i].Repeat, sc.Clients[i].Steps[1] = 100, scenario.Step{Do: "hold", Key: "k", For: 4e9}
 		sc.Faults = append(sc.Faults, scenario.Fault{Kind: "flush", On: sc.Nodes[i].Name, At: 30e9})
 	}
 	return sc
