@@ -23,20 +23,21 @@ func (e *cutSearch) sendAtDeadline(best *holderExit) {
 	}
 	atDeadline := best.trialResult
 	during := span{max(e.sections[section].from, e.firstSent), min(e.sections[section].until, atDeadline.holderExits())}
-	inside := slices.DeleteFunc(slices.Clone(e.requests), func(q request) bool { return !during.has(q.SentAt()) })
+	inside := slices.DeleteFunc(slices.Clone(e.allRequests), func(q request) bool { return !during.has(q.SentAt()) })
 	work := slices.DeleteFunc(slices.Clone(inside), e.isLikeRenewal)
 	for _, own := range groupBy(work, func(q request) uint64 { return q.goroutine }) {
 		if len(own) < 2 { // only a late reply to an earlier request can move a request
 			continue
 		}
 		mayRenew := slices.DeleteFunc(slices.Clone(inside), func(q request) bool {
-			return q.SentAt() < e.cut() || q.goroutine == own[0].goroutine && !e.isLikeRenewal(q)
+			return q.SentAt() < e.cut() || e.isToReachableHost(q) || q.goroutine == own[0].goroutine && !e.isLikeRenewal(q)
 		})
-		if slices.ContainsFunc(mayRenew, func(q request) bool { return event.IsOfLock(q.Name) }) {
+		if own[0].callee < 0 && slices.ContainsFunc(mayRenew, func(q request) bool { return event.IsOfLock(q.Name) }) {
 			continue // a lock may queue a renewal instead of sending it, and the fault would then drop a request of the work
 		}
 		best.isBusyJob = e.sections[section].until > atDeadline.rivalEnters
 		t := atDeadline.unpaused()
+		t.cutsOffHosts = slices.ContainsFunc(own, e.isToReachableHost)
 		for _, like := range bySite(mayRenew) {
 			t = t.with(atEvery(lostRequest, like), 0)
 		}
@@ -57,7 +58,7 @@ func (e *cutSearch) stretchWork(best *holderExit, t trial, own []request, deadli
 	if !connected.ran || !e.getsIn(connected, best.trialResult) {
 		return
 	}
-	sent := slices.DeleteFunc(answeredRequests(e.lastRun, e.holder, e.reachableHosts, deadline-2*e.smallDelay()), func(q request) bool {
+	sent := slices.DeleteFunc(answeredRequests(e.lastRun, e.holder, nil, deadline-2*e.smallDelay()), func(q request) bool {
 		return q.SentAt() < own[0].SentAt() || !slices.ContainsFunc(own, func(o request) bool { return o.id == q.id })
 	})
 	if len(sent) < 2 {
