@@ -22,7 +22,7 @@ func (e *cutSearch) sendAtDeadline(best *holderExit) {
 		return
 	}
 	atDeadline := best.trialResult
-	during := span{max(e.sections[section].from, e.firstSent), min(e.sections[section].until, atDeadline.holderExits())}
+	during := span{max(e.sections[section].from, e.firstSent), min(e.sections[section].until, atDeadline.rivalEnters)}
 	inside := slices.DeleteFunc(slices.Clone(e.allRequests), func(q request) bool { return !during.has(q.SentAt()) })
 	work := slices.DeleteFunc(slices.Clone(inside), e.isLikeRenewal)
 	for _, own := range groupBy(work, func(q request) uint64 { return q.goroutine }) {
@@ -41,8 +41,19 @@ func (e *cutSearch) sendAtDeadline(best *holderExit) {
 		for _, like := range bySite(mayRenew) {
 			t = t.with(atEvery(lostRequest, like), 0)
 		}
-		e.stretchWork(best, t, own, atDeadline.holderExits())
+		e.stretchWork(best, t, own, e.deadlineOf(t, atDeadline))
 	}
+}
+
+// deadlineOf returns when the holder stops in a trial whose renewals are lost, if its other requests succeed. A holder that
+// stops at its first error leaves long before that when it is cut off. Known is the latest exit of such a holder.
+func (e *cutSearch) deadlineOf(t trial, known trialResult) clock.Duration {
+	connected := e.runTrial("see when the holder stops without its renewals", e.withCutAt(t, known.rivalEnters))
+	if !connected.ran || !e.getsIn(connected, known) {
+		return known.holderExits()
+	}
+	_, until := e.outage(connected.trial)
+	return max(known.holderExits(), e.work.timesIn(e.lastRun.History, e.holder, e.cut(), until).leftAt)
 }
 
 // isLikeRenewal reports whether a request comes from the same lines as the renewal at the cut point.
