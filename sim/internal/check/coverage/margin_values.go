@@ -11,8 +11,8 @@ import (
 )
 
 // valueOf returns the margin that the entries of one piece of work show. If they are incomplete, the least gap is still worth
-// knowing if it is negative, if it only differs from seed to seed, or if it includes all retries of the holder
-// or the wait of a rival.
+// knowing if it is negative, if it only differs from seed to seed, if it includes all retries of the holder
+// or the wait of a rival, or if the measurement has run out of runs.
 func (c *Coverage) valueOf(work string, l *searchplan.Ledger) grid.Margin {
 	value := grid.Margin{Work: work}
 	isBounded := true
@@ -20,7 +20,9 @@ func (c *Coverage) valueOf(work string, l *searchplan.Ledger) grid.Margin {
 		if isBounded {
 			value.Reason = whyAndCure(e.Reason) + c.promisesCure(e)
 		}
-		bounded := []searchplan.Reason{searchplan.Varies, searchplan.Retries, searchplan.OnSchedule, searchplan.Diverted}
+		bounded := []searchplan.Reason{
+			searchplan.Varies, searchplan.Retries, searchplan.OnSchedule, searchplan.Diverted, searchplan.OutOfRuns,
+		}
 		isBounded = isBounded && slices.Contains(bounded, e.Reason)
 	}
 	isByLuck := func(e *searchplan.Entry) bool {

@@ -137,6 +137,7 @@ const (
 	Diverted     // of Work: the rival takes other work of its kind, such as another slot of a semaphore
 	Shared       // of Work: it is marked with CriticalUpTo
 	DoneOnce     // of Work: it is brief, and no rival does it again
+	OutOfRuns    // of Work: the measurement has spent its budget
 
 	ReasonCount
 )

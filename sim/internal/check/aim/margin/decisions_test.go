@@ -76,7 +76,7 @@ func TestWhatEstimatesShow(t *testing.T) {
 		{"a bare majority settles that", []estimate{ofPeer(first, true), ofPeer(second, false)}, searchplan.OK},
 	} {
 		one := &requestEstimates{Entry: new(searchplan.Entry), estimates: c.estimates}
-		conclude([]*requestEstimates{one}, false)
+		conclude([]*requestEstimates{one}, false, false)
 		if one.Reason != c.want || c.want == searchplan.OK && one.Margin.Is != 90*ms {
 			t.Errorf("%s: got %+v", c.name, one.Entry)
 		}

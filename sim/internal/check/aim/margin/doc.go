@@ -34,6 +34,8 @@
 //  6. The least estimate is the margin, once two seeds agree on it (estimates.go). A random search may then lower it
 //     (refuter.go).
 //
+// A measurement that has spent its budget of runs stops before the next cut point, and is incomplete (budget.go).
+//
 // testdata/transcripts has five measurements, with a line for each trial. Begin with lease.txt.
 //
 // Each run shows a gap of at least the true margin, so a margin is the least that was found, and no proof. Timers,

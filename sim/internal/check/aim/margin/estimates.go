@@ -226,8 +226,20 @@ func (t *requestEstimates) skipReason(shown []*searchplan.Margin) searchplan.Rea
 	return searchplan.OK
 }
 
+// needsMoreRuns reports whether further cut points or seeds could change an entry that would end for some reason. They
+// can't repair what a trial has shown, such as the lack of a deadline.
+func (t *requestEstimates) needsMoreRuns(why searchplan.Reason) bool {
+	if len(t.estimates) == 0 {
+		return true
+	}
+	if least := t.least(); !least.hasMargin() {
+		return least.margin == nil && !t.isConfirmed()
+	}
+	return why == searchplan.OK || why == searchplan.Varies || why == searchplan.Missed
+}
+
 // conclude ends the entries of a measurement.
-func conclude(entries []*requestEstimates, isLate bool) {
+func conclude(entries []*requestEstimates, isLate, isOutOfRuns bool) {
 	var shown []*searchplan.Margin
 	for _, t := range entries {
 		shown = append(shown, t.seen()...)
@@ -240,6 +252,9 @@ func conclude(entries []*requestEstimates, isLate bool) {
 			t.least().margin.GaveUp = true
 		}
 		why := t.skipReason(shown)
+		if isOutOfRuns && t.needsMoreRuns(why) {
+			why = searchplan.OutOfRuns
+		}
 		if isLate {
 			why = searchplan.OutOfTime
 		}

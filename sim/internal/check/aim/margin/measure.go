@@ -27,6 +27,7 @@ const (
 // A measurement is the state of one call of Measure.
 type measurement struct {
 	*env
+	budget    *budget
 	spec      baselineSpec
 	origins   []candidateRun      // for the refuter
 	byRequest []*requestEstimates // the grant's, and those of the renewals
@@ -50,7 +51,7 @@ func (m *measurement) isOpen(t *requestEstimates) bool {
 // run measures with one seed after another, for as long as the margin after some request is open.
 func (m *measurement) run() {
 	var ttls seenTTLs
-	for ; slices.ContainsFunc(m.byRequest, m.isOpen); m.spec.seed++ {
+	for ; slices.ContainsFunc(m.byRequest, m.isOpen) && m.budget.allowsMore(); m.spec.seed++ {
 		b := m.findBaseline(&m.spec)
 		if b == nil {
 			continue
@@ -61,7 +62,7 @@ func (m *measurement) run() {
 		grant := m.byRequest[0].estimates
 		switch {
 		case len(grant) == 0:
-		case b.hasServices && grant[0].margin == nil: // one of those may renew the lease after all
+		case b.hasServices && grant[0].margin == nil && m.budget.allowsMore(): // one of those may renew the lease after all
 			m.spec.cutsOffServices = true
 			for _, t := range m.byRequest {
 				t.estimates = nil
@@ -70,10 +71,14 @@ func (m *measurement) run() {
 			m.spec.clients = max(m.spec.clients, 3) // a second rival may be earlier
 		}
 	}
-	if ttls.mayBeDrawn() && m.testbed.Status() == target.Searching {
+	if ttls.mayBeDrawn() && m.testbed.Status() == target.Searching && m.budget.allowsMore() {
 		m.measureExtremeTTLs(ttls)
 	}
-	conclude(m.byRequest, m.testbed.Status() == target.Late)
+	if m.budget.hasRefused { // the other entries say that renewals may be missing
+		isUnreached := func(t *requestEstimates) bool { return t.Renewal != "" && len(t.estimates) == 0 }
+		m.byRequest = slices.DeleteFunc(m.byRequest, isUnreached)
+	}
+	conclude(m.byRequest, m.testbed.Status() == target.Late, m.budget.hasRefused)
 	m.noteUntriedDrift()
 }
 
@@ -112,6 +117,9 @@ func (m *measurement) measureBaseline(b *baseline, wanted func(*requestEstimates
 	}
 	var last *cutResult // the latest cut point that has a margin
 	note := func(t *requestEstimates, a cutPoint) *cutResult {
+		if !m.budget.allowsMore() {
+			return nil
+		}
 		if known, ok := t.lacksOnlyOverlap(m.testbed.Status() == target.Violated); ok {
 			drifting, at, _ := m.withDriftAtRenewal(b, a, known.margin.Lease)
 			t.estimates = append(t.estimates, m.seekOverlap(drifting, at, known))
