@@ -21,13 +21,6 @@ var exceptions = map[string]searchplan.Reason{
 	"TestMarginIsTheArithmetic/table/114 export":      searchplan.NoDeadline,
 	"TestMarginIsTheArithmetic/table/259 import":      searchplan.NoDeadline,
 	"TestMarginIsTheArithmetic/table/419 import":      searchplan.NothingExcludes,
-	"TestMarginOfAJob/26 export":                      searchplan.Varies,
-	"TestMarginOfAJob/32 export":                      searchplan.EndsEarly,
-	"TestMarginOfAJob/62 export":                      searchplan.Retries,
-	"TestMarginOfAJob/68 export":                      searchplan.EndsEarly,
-	"TestMarginOfAJob/71 export":                      searchplan.EndsEarly,
-	"TestMarginOfAJob/74 export":                      searchplan.Retries,
-	"TestMarginOfAJob/78 export":                      searchplan.Retries,
 	"TestMarginOfEachForm/15 export":                  searchplan.NotByClient,
 	"TestMarginOfEachForm/23 export":                  searchplan.NotByClient,
 	"TestMarginOfEachForm/36 export":                  searchplan.WaitsForUser,
@@ -40,6 +33,4 @@ var exceptions = map[string]searchplan.Reason{
 
 // tooLarge has each lease whose measured margin exceeds the arithmetic, with the difference. The section "When the margin
 // is too large" of docs/reference/search.md must name its cause.
-var tooLarge = map[string]time.Duration{
-	"TestMarginOfAJob/59 export": 70 * time.Millisecond, // its renewals and its other requests are all POSTs to one host
-}
+var tooLarge = map[string]time.Duration{}

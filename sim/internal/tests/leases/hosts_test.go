@@ -84,6 +84,7 @@ func TestMarginCountsUploads(t *testing.T) {
 	}{
 		"many":             {hostJob{rounds: 30, timeouts: []time.Duration{timeout}}, marginOfLock - timeout},
 		"one":              {hostJob{rounds: 1, timeouts: []time.Duration{timeout}}, marginOfLock - timeout},
+		"one of two":       {hostJob{rounds: 15, timeouts: []time.Duration{time.Second, timeout}}, marginOfLock - timeout},
 		"with the context": {hostJob{rounds: 30, timeouts: []time.Duration{timeout}, obeys: true}, marginOfLock},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -28,7 +28,7 @@
 //     that needs longer than a lease to reach its work starts before the holder's grant (early_rivals.go).
 //  4. Delays of the holder find the holderExit. Read holder.go, which lists them with an example for each. Above, no pause
 //     leads to work after 9.045 s, which shows a deadline (holder_pauses.go). Late replies may then move that deadline
-//     (holder_replies.go), or let a request outlast it (last_request.go).
+//     (holder_replies.go), or let a request outlast it (last_request.go) while the renewals are lost (renewals.go).
 //  5. Entry minus exit is the estimate of that cut point, and a cutResult has both (cut_point.go). If the estimate is
 //     negative, a run with both violates an invariant.
 //  6. The least estimate is the margin, once two seeds agree on it (estimates.go). A random search may then lower it

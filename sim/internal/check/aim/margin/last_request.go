@@ -12,79 +12,80 @@ import (
 
 // This file measures work whose requests ignore its deadline. Take a deadline of 8 s, and a client that waits up to 3 s for
 // a reply whatever its context says, as go-redis does. If three replies take 2.66 s each and the fourth request is lost,
-// the work ends at 11 s. The same holds after a renewal, and for a long job whose later renewals are lost.
+// the work ends at 11 s. The same holds after a renewal, for a job whose later renewals are lost, and for requests to another
+// host than the one that keeps the lease.
 
 // sendAtDeadline lets the holder send a request of its work just before its deadline, and cuts it off only then. It does
-// not know which goroutine works and which one renews, so it tries each as the one that works.
+// not know which goroutine works, or which request has the longest timeout, so it tries each.
 func (e *cutSearch) sendAtDeadline(best *holderExit) {
 	section := slices.IndexFunc(e.sections, func(s span) bool { return s.until > e.cut() })
 	if section < 0 {
 		return
 	}
-	atDeadline := best.trialResult
-	during := span{max(e.sections[section].from, e.firstSent), min(e.sections[section].until, atDeadline.rivalEnters)}
-	inside := slices.DeleteFunc(slices.Clone(e.allRequests), func(q request) bool { return !during.has(q.SentAt()) })
-	work := slices.DeleteFunc(slices.Clone(inside), e.isLikeRenewal)
+	during := span{max(e.sections[section].from, e.firstSent+1), e.sections[section].until} // work may follow a renewal at once
+	if !slices.ContainsFunc(e.allRequests, func(q request) bool { return during.has(q.SentAt()) }) {
+		return
+	}
+	t := best.unpaused()
+	t.cutsOffHosts = len(e.reachableHosts) > 0
+	connected, work := e.runWithoutRenewals(t, best.rivalEnters, best.trialResult)
+	if len(work) == 0 {
+		return
+	}
+
+	// A job that stops at its first error leaves long before its deadline when it is cut off. Only this run shows its deadline.
+	deadline := max(best.holderExits(), e.leavesAt(connected.trial))
+	work = slices.DeleteFunc(work, func(q request) bool {
+		return q.SentAt() < during.from || q.answered > deadline-2*e.smallDelay()
+	})
 	for _, own := range groupBy(work, func(q request) uint64 { return q.goroutine }) {
-		if len(own) < 2 { // only a late reply to an earlier request can move a request
+		for _, chain := range chainsOf(own) {
+			e.stretchWork(best, connected.trial, chain, deadline)
+		}
+	}
+}
+
+// A requestChain is a request of the work, with earlier requests whose late replies may postpone it.
+type requestChain struct {
+	earlier          []request
+	last             request
+	previousAnswered clock.Duration // the last reply to its goroutine before it is sent
+}
+
+// chainsOf returns the chains that end at the last request of each sort, among the requests of one goroutine.
+//
+// Goroutines are known only by their function, so the requests may come from several loops that don't wait for each other.
+// One chain therefore has only the earlier rounds of the same request. Another has all earlier requests, which adds up to a
+// longer delay if they do come from one loop.
+func chainsOf(own []request) (chains []requestChain) {
+	for i, last := range own {
+		isAlike := func(q request) bool { return q.id.ByStack() == last.id.ByStack() }
+		if i == 0 || slices.ContainsFunc(own[i+1:], isAlike) {
 			continue
 		}
-		mayRenew := slices.DeleteFunc(slices.Clone(inside), func(q request) bool {
-			return q.SentAt() < e.cut() || e.isToReachableHost(q) || q.goroutine == own[0].goroutine && !e.isLikeRenewal(q)
-		})
-		if own[0].callee < 0 && slices.ContainsFunc(mayRenew, func(q request) bool { return event.IsOfLock(q.Name) }) {
-			continue // a lock may queue a renewal instead of sending it, and the fault would then drop a request of the work
+		rounds := slices.DeleteFunc(slices.Clone(own[:i]), func(q request) bool { return !isAlike(q) })
+		if 0 < len(rounds) && len(rounds) < i {
+			chains = append(chains, requestChain{rounds, last, own[i-1].answered})
 		}
-		best.isBusyJob = e.sections[section].until > atDeadline.rivalEnters
-		t := atDeadline.unpaused()
-		t.cutsOffHosts = slices.ContainsFunc(own, e.isToReachableHost)
-		for _, like := range bySite(mayRenew) {
-			t = t.with(atEvery(lostRequest, like), 0)
-		}
-		e.stretchWork(best, t, own, e.deadlineOf(t, atDeadline))
+		chains = append(chains, requestChain{own[:i], last, own[i-1].answered})
 	}
+	return chains
 }
 
-// deadlineOf returns when the holder stops in a trial whose renewals are lost, if its other requests succeed. A holder that
-// stops at its first error leaves long before that when it is cut off. Known is the latest exit of such a holder.
-func (e *cutSearch) deadlineOf(t trial, known trialResult) clock.Duration {
-	connected := e.runTrial("see when the holder stops without its renewals", e.withCutAt(t, known.rivalEnters))
-	if !connected.ran || !e.getsIn(connected, known) {
-		return known.holderExits()
-	}
-	_, until := e.outage(connected.trial)
-	return max(known.holderExits(), e.work.timesIn(e.lastRun.History, e.holder, e.cut(), until).leftAt)
-}
-
-// isLikeRenewal reports whether a request comes from the same lines as the renewal at the cut point.
-func (e *cutSearch) isLikeRenewal(q request) bool {
-	return e.isRenewal() && q.id.ByStack() == e.renewal.ByStack()
-}
-
-// stretchWork bisects for the slowest replies with which one goroutine still sends its last request before the deadline.
-// Own has the requests of that goroutine in the baseline. The deadline is an upper bound, because the holder may check it
-// some time before it leaves.
-func (e *cutSearch) stretchWork(best *holderExit, t trial, own []request, deadline clock.Duration) {
-	connected := e.runTrial("list the requests of the work until the deadline", e.withCutAt(t, deadline))
-	if !connected.ran || !e.getsIn(connected, best.trialResult) {
-		return
-	}
-	sent := slices.DeleteFunc(answeredRequests(e.lastRun, e.holder, nil, deadline-2*e.smallDelay()), func(q request) bool {
-		return q.SentAt() < own[0].SentAt() || !slices.ContainsFunc(own, func(o request) bool { return o.id == q.id })
-	})
-	if len(sent) < 2 {
-		return
-	}
-	previous, last := sent[len(sent)-2], sent[len(sent)-1]
-	tooLong := deadline - last.SentAt() // for the sum of the delays
-	e.bisect(0, tooLong, []clock.Duration{tooLong - e.smallDelay()}, func(total clock.Duration) (bool, clock.Duration) {
-		each := clock.Duration(arith.Truncate(int64(total)/int64(len(sent)-1), 6))
-		slow := t
-		for _, like := range bySite(own) {
+// stretchWork bisects for the slowest replies with which the last request of a chain is still sent before the deadline. The
+// deadline is a guess: the holder may check it some time before it leaves, or reach it only by slow work.
+func (e *cutSearch) stretchWork(best *holderExit, t trial, chain requestChain, deadline clock.Duration) {
+	sent := chain.last.SentAt()
+	guess, tooLong := deadline-sent, max(deadline, best.rivalEnters)-sent // for the sum of the delays
+	guesses := []clock.Duration{guess - e.smallDelay(), guess + e.smallDelay()}
+	e.bisect(0, tooLong, guesses, func(total clock.Duration) (bool, clock.Duration) {
+		cut := min(chain.previousAnswered+e.smallDelay(), sent-e.smallDelay()) + total
+		slow := t.withoutLossesFrom(cut)
+		each := clock.Duration(arith.Truncate(int64(total)/int64(len(chain.earlier)), 6))
+		for _, like := range bySite(chain.earlier) {
 			slow = slow.with(atEvery(lateReply, like), max(1, each))
 		}
-		cut := min(previous.answered+e.smallDelay(), last.SentAt()-e.smallDelay()) + total
-		s := e.runTrial("bisect for the latest request before the deadline, and lose it", e.withCutAt(slow, cut))
+		s, _ := e.runWithoutRenewals(slow, cut, best.trialResult)
 		if !s.ran || !e.getsIn(s, best.trialResult) {
 			return false, total // the work itself renews the lease, so the bisection ends
 		}
@@ -93,9 +94,9 @@ func (e *cutSearch) stretchWork(best *holderExit, t trial, own []request, deadli
 			best.hasDeadline = true // also after a renewal whose work ends too early for a pause to show that
 		}
 		// A lost renewal may have taken the idle connection. The request is then never sent, but the holder waits for its dial.
-		due := last.SentAt() + total
+		due := sent + total
 		waitsForDial := s.leftAt > due+e.smallDelay() && e.dialsAt(due)
-		if !e.sendsDuring(last, span{cut, s.leftAt}) && !waitsForDial {
+		if !e.sendsDuring(chain.last, span{cut, s.leftAt}) && !waitsForDial {
 			tooLong = total
 			return true, never
 		}
@@ -104,6 +105,13 @@ func (e *cutSearch) stretchWork(best *holderExit, t trial, own []request, deadli
 		}
 		return false, never
 	})
+}
+
+// withoutLossesFrom leaves the requests from some time on to a cut that begins then. A holder may notice a lost request at
+// once, by its broken connection, whereas it waits for its timeout during a cut.
+func (t trial) withoutLossesFrom(cut clock.Duration) trial {
+	t.delays = slices.DeleteFunc(slices.Clone(t.delays), func(h holderDelay) bool { return h.kind == lostRequest && h.at >= cut })
+	return t
 }
 
 // withCutAt returns the trial in which the holder is cut off at some time, or at the cut point if that is later.
