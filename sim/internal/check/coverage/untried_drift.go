@@ -48,8 +48,8 @@ func (c *Coverage) driftWarnings() (w Warnings) {
 	if c.MinMargin != nil {
 		needed = time.Duration(*c.MinMargin)
 	}
-	for _, r := range c.workRows() {
-		for _, e := range r.entries.Entries {
+	for _, r := range newWorkTable(c).rows {
+		for _, e := range r.entries {
 			if m := e.Margin; stateOf(e) == hasMargin && m != nil && m.UntriedDrift > 0 && afterDrift(m) < needed {
 				w.addAbout(r.name, true, rules.UntriedDrift, "The work %q seems to have a drift margin of %v%s", e.Name, m.Rounded(), c.driftCaveat(m))
 				break
