@@ -21,6 +21,8 @@ var exceptions = map[string]searchplan.Reason{
 	"TestMarginIsTheArithmetic/table/114 export":      searchplan.NoDeadline,
 	"TestMarginIsTheArithmetic/table/259 import":      searchplan.NoDeadline,
 	"TestMarginIsTheArithmetic/table/419 import":      searchplan.NothingExcludes,
+	"TestMarginOfAJob/74 export":                      searchplan.Retries,
+	"TestMarginOfAJob/78 export":                      searchplan.Retries,
 	"TestMarginOfEachForm/15 export":                  searchplan.NotByClient,
 	"TestMarginOfEachForm/23 export":                  searchplan.NotByClient,
 	"TestMarginOfEachForm/36 export":                  searchplan.WaitsForUser,

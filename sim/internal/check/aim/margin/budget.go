@@ -7,19 +7,19 @@ import (
 )
 
 // This file limits the runs of a measurement. Take a leader among three peers that renews its lease at random intervals,
-// and reads on a timer. Each cut point takes about 110 runs, and each seed has four: the grant and a renewal, with all
-// voters and with a bare majority. The gap differs from seed to seed, so all eight seeds would be tried, in 3,500 runs.
+// and reads on a timer. Each cut point takes about 80 runs, and each seed has four: the grant and a renewal, with all
+// voters and with a bare majority. The gap differs from seed to seed, so all eight seeds would be tried, in up to 2,500 runs.
 //
 // The budget is counted in events, so it is the same on each computer, and busy code gets fewer runs than quiet code.
 
+// usualBudget pays for 3,000 runs of 300 events, which is several times what a job with renewals needs. Only a test changes it.
+var usualBudget = 1_500_000
+
 const (
-	// usualBudget pays for 3,000 runs of 300 events, which is several times what a job with renewals needs.
-	usualBudget = 1_500_000
+	// variantDivisor reduces it for "job-8" beside "job-7". A piece of work may have dozens of variants, and a pass needs none.
+	variantDivisor = 5
 
-	// variantBudget is for "job-8" beside "job-7". A piece of work may have dozens of variants, and a pass needs none of them.
-	variantBudget = usualBudget / 5
-
-	// demandFactor multiplies both for a test with MinMargin, which fails without a complete measurement.
+	// demandFactor raises it for a test with MinMargin, which fails without a complete measurement.
 	demandFactor = 10
 
 	// eventsPerRun is what a run costs besides its own events. Less would give quiet code more runs than its budget pays for.
@@ -37,7 +37,7 @@ type budget struct {
 func newBudget(testbed Testbed, c Config) *budget {
 	b := &budget{Testbed: testbed, eventsLeft: usualBudget}
 	if isVariant := c.Work.IsExact; isVariant {
-		b.eventsLeft = variantBudget
+		b.eventsLeft /= variantDivisor
 	}
 	if c.Options.MinMargin != nil {
 		b.eventsLeft *= demandFactor

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/testkit"
 	"driftlock/sim"
+	"driftlock/sim/internal/check/aim/margin"
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/search"
 	"driftlock/sim/internal/check/searchplan"
@@ -15,12 +15,9 @@ import (
 	"driftlock/sim/simtest"
 )
 
-// noisyHolder trusts its key of 10 s for some time. It logs so much that the runs of one cut point use up the budget.
-func noisyHolder(validity time.Duration) sim.Workload {
+// trustsFor returns a holder that trusts its key of 10 s for some time, and works for up to 2 s of that.
+func trustsFor(validity time.Duration) sim.Workload {
 	return func(p *sim.Process) {
-		for range 25_000 {
-			p.Logf("starting")
-		}
 		deadline := p.Clock().Now().Add(validity)
 		if setsLock(p, clientWithoutRetries(p)) && p.Clock().Until(deadline) > 0 {
 			exportsFor(p, min(2*time.Second, p.Clock().Until(deadline)))
@@ -29,13 +26,13 @@ func noisyHolder(validity time.Duration) sim.Workload {
 }
 
 func TestMeasurementStopsAtItsBudget(t *testing.T) {
-	testkit.Thorough(t)
+	margin.SetBudget(t, 2000) // enough to begin the first cut point, and no other
 	for validity, want := range map[time.Duration]struct{ summary, warning string }{
 		8500 * time.Millisecond: {summary: `not measured for "export": the measurement has spent its budget of runs. Let the code make ` +
 			`fewer requests in the test, or give the space a shorter Length. The smallest gap so far is 1.5`},
 		11 * time.Second: {summary: "The measurement is incomplete: the measurement has spent", warning: "The drift margin is -"},
 	} {
-		code := world.WorkloadOf(sim.Do(noisyHolder(validity)))
+		code := world.WorkloadOf(sim.Do(trustsFor(validity)))
 		j := judge.New(judge.Case{Test: t, Workload: code, Options: []sim.Option{simtest.InBubble(t)}})
 		defer j.Close()
 		s := search.New(j, space.Space(sim.Service().Drift(0).TTL(10*time.Second)), search.Config{})
