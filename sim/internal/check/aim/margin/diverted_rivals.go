@@ -11,7 +11,7 @@ import (
 // When that peer is done, the waiting client takes the first slot, and comes to the second later than it could in production.
 
 // divertsRival reports whether a rival of the last run, which is that of a trial, takes over similar work from another rival.
-func (e *cutSearch) divertsRival(s trialResult) bool {
+func (e *trialRunner) divertsRival(s trialResult) bool {
 	if e.alone || !e.Work.IsExact {
 		return false
 	}

@@ -13,7 +13,7 @@ import (
 // lease, and must not take the lease meanwhile.
 
 // startRivalBeforeGrant bisects for the start of such a rival. Lag is the time from a rival's start to its work.
-func (e *cutSearch) startRivalBeforeGrant(best *rivalEntry, lag clock.Duration) {
+func (e rivalSearch) startRivalBeforeGrant(best *rivalEntry, lag clock.Duration) {
 	asksByItself := e.alone && !e.isOnRequest()
 	shortestTTL := slices.Min(e.knownTTLs(e.sc.Lock.TTL))
 	mayOutlastLease := shortestTTL/2 < lag && lag < never
@@ -26,7 +26,7 @@ func (e *cutSearch) startRivalBeforeGrant(best *rivalEntry, lag clock.Duration) 
 }
 
 // hasAskedBefore reports whether the holder has made the last request of its cut point at some earlier time too.
-func (e *cutSearch) hasAskedBefore() bool {
+func (e rivalSearch) hasAskedBefore() bool {
 	requests := e.answeredBy(e.lastAnswered)
 	last := requests[len(requests)-1]
 	return slices.ContainsFunc(requests, func(q request) bool {
@@ -36,7 +36,7 @@ func (e *cutSearch) hasAskedBefore() bool {
 
 // cutBeforeGrant returns the cut that keeps the first rival from the lease until some time. Its requests are refused,
 // so none arrives afterwards.
-func (e *cutSearch) cutBeforeGrant(until clock.Duration) network.Cut {
+func (e *trialRunner) cutBeforeGrant(until clock.Duration) network.Cut {
 	cut := target.Isolation(&e.sc, e.rivals[0], 0, until, nil)
 	cut.Refuse = true
 	return cut
@@ -44,7 +44,7 @@ func (e *cutSearch) cutBeforeGrant(until clock.Duration) network.Cut {
 
 // hasDisplacedHolder reports whether a rival that started before the cut has kept the holder from its cut point, in the
 // run of the last trial. That holder may still work at the same tick, but under another lease than the measured one.
-func (e *cutSearch) hasDisplacedHolder(t trial) bool {
+func (e *trialRunner) hasDisplacedHolder(t trial) bool {
 	if !e.alone || len(t.delays) > 0 || t.rival.starts[0] >= e.cut() {
 		return false
 	}

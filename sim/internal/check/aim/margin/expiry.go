@@ -18,7 +18,7 @@ const anHour = clock.Duration(55 * time.Minute)
 // nothing. A host or a peer may count by its monotonic clock, so then the time has to pass.
 func (r *cutResult) neverExpires() bool {
 	isOwnCode := func(q request) bool { return q.callee >= 0 && r.sc.Clients[q.callee].Store == "" }
-	e := *r.cutSearch
+	e := *r.trialRunner
 	if slices.ContainsFunc(e.answeredBy(e.lastAnswered), isOwnCode) {
 		if e.scale = anHour / 2; !r.canAfford(e.scale) {
 			return false

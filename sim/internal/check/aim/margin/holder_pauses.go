@@ -12,7 +12,7 @@ import (
 // After a pause of 20 s that follows the last check, any holder works at 20 s, and no code can prevent that.
 
 // pauseHolder tries a pause at each place that may come before a check of the deadline.
-func (e *cutSearch) pauseHolder(exit *holderExit, undelayed trialResult) {
+func (e holderSearch) pauseHolder(exit *holderExit, undelayed trialResult) {
 	checksEarlier := false // the last pause came after the holder's last check
 	for i, pause := range e.pauses(undelayed) {
 		// Once a deadline is seen, only the places from the holder's last check to its work may still lead to a later exit.
@@ -40,7 +40,7 @@ func (e *cutSearch) pauseHolder(exit *holderExit, undelayed trialResult) {
 
 // pauses returns the places for a pause, the latest first. For a holder that gets its reply at 1 ms and enters its section
 // at 100 ms, they are: just inside the section, just after the cut, and as it reads the reply.
-func (e *cutSearch) pauses(undelayed trialResult) (list []holderDelay) {
+func (e holderSearch) pauses(undelayed trialResult) (list []holderDelay) {
 	if e.settings.LongestPause == 0 {
 		return nil
 	}
@@ -75,7 +75,7 @@ func (e *cutSearch) pauses(undelayed trialResult) (list []holderDelay) {
 
 // sectionCall returns the first call with which the holder enters its section after the cut point, or nil. A rival that
 // starts early may save the holder a round trip, as by loading a script, so a trial may have it a little before the baseline.
-func (e *cutSearch) sectionCall(undelayed trialResult) *target.Target {
+func (e holderSearch) sectionCall(undelayed trialResult) *target.Target {
 	if !e.work.IsSection || undelayed.enteredAt < e.lastAnswered-e.connectTime() {
 		return nil
 	}
@@ -88,7 +88,7 @@ func (e *cutSearch) sectionCall(undelayed trialResult) *target.Target {
 // had no check to come, so the place shows nothing. A holder that stays for only 40 ms needs that time to wind down after
 // any pause, so only a longer stay counts as work. The bisection then finds that the holder works after a pause until
 // 8.96 s, and no longer.
-func (e *cutSearch) tryPause(exit *holderExit, undelayed trialResult, pause holderDelay) (outlasted trialResult) {
+func (e holderSearch) tryPause(exit *holderExit, undelayed trialResult, pause holderDelay) (outlasted trialResult) {
 	base := undelayed.trial
 	if !pause.movesCut { // the rival has no part in this
 		base.rival = unmovedRivals
@@ -133,7 +133,7 @@ func (e *cutSearch) tryPause(exit *holderExit, undelayed trialResult, pause hold
 
 // stopsWork reports whether the pause that outlasts the lease has prevented some of the holder's work. A holder that winds
 // down for 2 s, and would have worked for 2 s anyway, has not stopped for its lease.
-func (e *cutSearch) stopsWork(pause holderDelay, outlasted, undelayed trialResult) bool {
+func (e holderSearch) stopsWork(pause holderDelay, outlasted, undelayed trialResult) bool {
 	if undelayed.writes() {
 		return undelayed.lastWrite > pause.at && outlasted.lastWrite < outlasted.resumed
 	}
@@ -149,7 +149,7 @@ type pauseLimit struct {
 
 // longestPause is the bisection of tryPause. It first tries the deadline of an earlier cut point: if that came 9 s after its
 // cut, and this cut is at 3 s, the first pauses end near 12 s.
-func (e *cutSearch) longestPause(
+func (e holderSearch) longestPause(
 	exit holderExit, undelayed trialResult, base trial, pause holderDelay, longest clock.Duration,
 ) pauseLimit {
 	found := pauseLimit{exit: exit}
@@ -177,7 +177,7 @@ func (e *cutSearch) longestPause(
 }
 
 // showsDeadline reports whether it is a deadline that keeps the holder from working after a pause beyond some time.
-func (e *cutSearch) showsDeadline(pause holderDelay, limit clock.Duration, undelayed trialResult) bool {
+func (e holderSearch) showsDeadline(pause holderDelay, limit clock.Duration, undelayed trialResult) bool {
 	if limit == 0 {
 		return false
 	}
@@ -194,14 +194,14 @@ func (e *cutSearch) showsDeadline(pause holderDelay, limit clock.Duration, undel
 }
 
 // isStoppedByCut reports whether the holder leaves its section earlier than it does in the baseline.
-func (e *cutSearch) isStoppedByCut(undelayed trialResult) bool {
+func (e holderSearch) isStoppedByCut(undelayed trialResult) bool {
 	return undelayed.leftAt < e.nextEnd(e.cut())-e.smallDelay()
 }
 
 // isEndOfWork reports whether a holder that leaves its section at some time does so because its work is done. That is no
 // evidence of a deadline. A job of 25 s ends at 25 s, with the cut or without it. A leader that works until the deadline
 // of its last renewal does so too, but it leaves 2 ms later if it renews 2 ms later.
-func (e *cutSearch) isEndOfWork(leftAt clock.Duration, undelayed trialResult) bool {
+func (e holderSearch) isEndOfWork(leftAt clock.Duration, undelayed trialResult) bool {
 	end := e.nextEnd(e.cut())
 	if leftAt < end-e.smallDelay() {
 		return false

@@ -1,8 +1,6 @@
 package margin
 
 import (
-	"slices"
-
 	"driftlock/clock"
 	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/outcome/target"
@@ -14,7 +12,7 @@ import (
 // delayReplies goes back from the cut point, and delays the reply to one request after another. Take a holder that sends
 // PING, SET and GET, and then reads its clock. Late replies to the GET and to the SET each move only its deadline, so they
 // add up. A late reply to the PING moves the lease too, which ends the search.
-func (e *cutSearch) delayReplies(exit *holderExit, undelayed trialResult) {
+func (e holderSearch) delayReplies(exit *holderExit, undelayed trialResult) {
 	const (
 		// After so many harmless replies from the same lines, earlier ones are skipped if the lease was renewed since. That saves
 		// a trial for each round of a loop, and misses a round that differs.
@@ -70,7 +68,7 @@ func (e *cutSearch) delayReplies(exit *holderExit, undelayed trialResult) {
 
 // delayGroup delays the replies to one group of requests. It reports whether they come before the start of the lease, so
 // that replies which are 2 ms late move both the exit and the entry by 2 ms.
-func (e *cutSearch) delayGroup(exit *holderExit, group []request) (precedesLease bool) {
+func (e holderSearch) delayGroup(exit *holderExit, group []request) (precedesLease bool) {
 	delay, last := e.lateReply(group), group[len(group)-1]
 	switch e.tryDelay(exit, delay, e.smallDelay()) {
 	case unknown:
@@ -93,28 +91,15 @@ func (e *cutSearch) delayGroup(exit *holderExit, group []request) (precedesLease
 
 // isRenewedAfter reports whether the holder's deadline comes from a later request than q. Take renewals at 3 s and 6 s: the
 // holder exits at 15 s, but at 12 s if it is cut off after the first one.
-func (e *cutSearch) isRenewedAfter(q request, undelayed trialResult) bool {
-	earlier := *e
+func (e holderSearch) isRenewedAfter(q request, undelayed trialResult) bool {
+	earlier := *e.trialRunner
 	earlier.lastAnswered = q.answered
 	result := earlier.runTrial("see whether a later request has renewed the lease", trial{rival: unmovedRivals})
 	return result.holderExits() > 0 && result.holderExits() < undelayed.holderExits()-e.smallDelay()
 }
 
-// lateReply returns the delay of the replies to a group of requests.
-func (e *cutSearch) lateReply(group []request) holderDelay {
-	answered := group[len(group)-1].answered
-	delay := holderDelay{kind: lateReply, at: answered, movesCut: answered < e.lastAnswered}
-	for _, q := range group {
-		isSame := func(t target.Target) bool { return t.Aim("", 0) == q.Aim("", 0) }
-		if !slices.ContainsFunc(delay.calls, isSame) {
-			delay.calls = append(delay.calls, q.Target)
-		}
-	}
-	return delay
-}
-
 // nextLike returns when the holder makes a request again, or never.
-func (e *cutSearch) nextLike(q request) clock.Duration {
+func (e holderSearch) nextLike(q request) clock.Duration {
 	for _, next := range e.requests {
 		if next.id == q.id && next.SentAt() > q.answered {
 			return next.SentAt()
@@ -136,7 +121,7 @@ const (
 // tryDelay tries a short delay, and if that takes from the margin, bisects for the longest that does. Take a holder that
 // counts from a reply, and waits up to 3 s for it. A delay of 2 ms moves its exit from 9 s to 9.002 s, so the bisection
 // follows, and ends with a delay of 3 s and an exit at 12 s. TryDelay returns the effect of the short delay.
-func (e *cutSearch) tryDelay(exit *holderExit, delay holderDelay, short clock.Duration) effect {
+func (e holderSearch) tryDelay(exit *holderExit, delay holderDelay, short clock.Duration) effect {
 	before := exit.trialResult
 	try := func(purpose string, by clock.Duration) (trialResult, effect) {
 		result := e.runTrial(purpose, e.delayed(before.trial, delay, by))
@@ -185,7 +170,7 @@ func (e *cutSearch) tryDelay(exit *holderExit, delay holderDelay, short clock.Du
 }
 
 // delayed adds a delay to a trial, and fits the trial's pause to it.
-func (e *cutSearch) delayed(t trial, delay holderDelay, by clock.Duration) trial {
+func (e holderSearch) delayed(t trial, delay holderDelay, by clock.Duration) trial {
 	// A delay takes the place of a segment's latency, so it moves the deadline by a little less than it moves the pause.
 	t = t.withShorterPause(min(2*target.Latency(&e.sc), e.precision()), e.settings.ShortestPause)
 	t = t.with(delay, by)
@@ -196,7 +181,7 @@ func (e *cutSearch) delayed(t trial, delay holderDelay, by clock.Duration) trial
 }
 
 // effectOf compares the results of a trial before and after a delay was added.
-func (e *cutSearch) effectOf(delay holderDelay, by clock.Duration, before, after trialResult) effect {
+func (e holderSearch) effectOf(delay holderDelay, by clock.Duration, before, after trialResult) effect {
 	missesPause := before.resumed > 0 && (after.resumed == 0 || after.resumed > before.resumed+by+e.smallDelay())
 	if !e.alone && missesPause {
 		return unknown
@@ -215,7 +200,7 @@ func (e *cutSearch) effectOf(delay holderDelay, by clock.Duration, before, after
 }
 
 // timeouts returns after how long the holder gave up on each delayed call in the last trial.
-func (e *cutSearch) timeouts(delay holderDelay) (list []clock.Duration) {
+func (e holderSearch) timeouts(delay holderDelay) (list []clock.Duration) {
 	if e.lastRun == nil {
 		return nil
 	}

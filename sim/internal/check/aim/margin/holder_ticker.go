@@ -13,7 +13,7 @@ func (r *cutResult) mayHaveTicker() bool {
 // pauseAtLastCheck tries the pause that begins right before the holder's last check of its deadline. After an earlier
 // pause, the holder may wait for its next tick. Of two pauses that lead to equally late work it prefers this one, which
 // followTick can move.
-func (e *cutSearch) pauseAtLastCheck(best *holderExit, undelayed trialResult) {
+func (e holderSearch) pauseAtLastCheck(best *holderExit, undelayed trialResult) {
 	at := e.lastCheck()
 	if e.awaitsTickAfter(at) { // such a check does not move with the tick
 		return
@@ -28,7 +28,7 @@ func (e *cutSearch) pauseAtLastCheck(best *holderExit, undelayed trialResult) {
 }
 
 // lastCheck returns the latest time before the holder's work at which a long pause prevents that work.
-func (e *cutSearch) lastCheck() clock.Duration {
+func (e holderSearch) lastCheck() clock.Duration {
 	atWork := max(e.cut(), e.workBegins-e.connectTime())
 	if e.checksAfter(atWork) {
 		return atWork
@@ -45,7 +45,7 @@ func (e *cutSearch) lastCheck() clock.Duration {
 }
 
 // checksAfter reports whether the holder still checks its deadline after some time.
-func (e *cutSearch) checksAfter(at clock.Duration) bool {
+func (e holderSearch) checksAfter(at clock.Duration) bool {
 	longest := min(e.horizon()-at, e.settings.LongestPause)
 	s := e.runTrial("see whether a check of the deadline is still to come", pausingHolder(at, longest))
 	return s.holderExits() < s.resumed
@@ -53,7 +53,7 @@ func (e *cutSearch) checksAfter(at clock.Duration) bool {
 
 // awaitsTickAfter reports whether the holder waits for a tick between its last check and its work. Then a short pause at
 // that check moves the work by a whole period, or not at all.
-func (e *cutSearch) awaitsTickAfter(check clock.Duration) bool {
+func (e holderSearch) awaitsTickAfter(check clock.Duration) bool {
 	if e.workBegins-check <= e.connectTime() {
 		return false
 	}
@@ -70,7 +70,7 @@ func pausingHolder(at, by clock.Duration) trial {
 
 // followTick moves the beginning of a trial's pause by as much as the delays have moved the holder's work. The end of
 // the pause stays, because the deadline decides that.
-func (e *cutSearch) followTick(t trial) trial {
+func (e holderSearch) followTick(t trial) trial {
 	p := t.pause()
 	if p == nil || e.isRenewal() {
 		return t

@@ -17,7 +17,7 @@ import (
 
 // sendAtDeadline lets the holder send a request of its work just before its deadline, and cuts it off only then. It does
 // not know which goroutine works, or which request has the longest timeout, so it tries each.
-func (e *cutSearch) sendAtDeadline(best *holderExit) {
+func (e holderSearch) sendAtDeadline(best *holderExit) {
 	section := slices.IndexFunc(e.sections, func(s span) bool { return s.until > e.cut() })
 	if section < 0 {
 		return
@@ -74,7 +74,7 @@ func chainsOf(own []request) (chains []requestChain) {
 
 // stretchWork bisects for the slowest replies with which the last request of a chain is still sent before the deadline. The
 // deadline is a guess: the holder may check it some time before it leaves, or reach it only by slow work.
-func (e *cutSearch) stretchWork(best *holderExit, t trial, chain requestChain, deadline clock.Duration) {
+func (e holderSearch) stretchWork(best *holderExit, t trial, chain requestChain, deadline clock.Duration) {
 	sent := chain.last.SentAt()
 	guess, tooLong := deadline-sent, max(deadline, best.rivalEnters)-sent // for the sum of the delays
 	guesses := []clock.Duration{guess - e.smallDelay(), guess + e.smallDelay()}
@@ -115,13 +115,13 @@ func (t trial) withoutLossesFrom(cut clock.Duration) trial {
 }
 
 // withCutAt returns the trial in which the holder is cut off at some time, or at the cut point if that is later.
-func (e *cutSearch) withCutAt(t trial, at clock.Duration) trial {
+func (e holderSearch) withCutAt(t trial, at clock.Duration) trial {
 	t.cutLater = max(0, at-e.cut()-t.cutMovedBy(never))
 	return t
 }
 
 // sendsDuring reports whether the holder has made a request like q during some time of the last trial.
-func (e *cutSearch) sendsDuring(q request, during span) bool {
+func (e holderSearch) sendsDuring(q request, during span) bool {
 	like := target.Target{Call: q.Call}
 	like.At = int64(during.from)
 	n := e.lastRun.Find(&like)
@@ -129,7 +129,7 @@ func (e *cutSearch) sendsDuring(q request, during span) bool {
 }
 
 // dialsAt reports whether the holder has begun to open a connection at about some time of the last trial.
-func (e *cutSearch) dialsAt(at clock.Duration) bool {
+func (e holderSearch) dialsAt(at clock.Duration) bool {
 	h, around := e.lastRun.History, span{at - e.smallDelay(), at + e.smallDelay()}
 	return slices.ContainsFunc(h.All, func(x history.Event) bool {
 		return int(x.Client) == e.holder && around.has(clock.Duration(x.At)) && event.IsDial(h, &x)

@@ -15,7 +15,7 @@ import (
 //
 // It takes two pauses to show that. One comes as the holder reads the reply to its grant. The other comes just after, because
 // a holder that counts from the reply and allows for its timeout has a deadline, although the first pause moves that.
-func (e *cutSearch) entersAfterRival(undelayed trialResult, grant []request) bool {
+func (e holderSearch) entersAfterRival(undelayed trialResult, grant []request) bool {
 	if e.sectionCall(undelayed) == nil || undelayed.writes() || len(grant) == 0 {
 		return false
 	}
@@ -32,7 +32,7 @@ func (e *cutSearch) entersAfterRival(undelayed trialResult, grant []request) boo
 
 // worksBesideRival reports whether the holder works after the rival has begun, and for as long as without the pause. Work
 // that ends sooner has looked at its deadline inside the section.
-func (e *cutSearch) worksBesideRival(undelayed trialResult, pause holderDelay, by clock.Duration) bool {
+func (e holderSearch) worksBesideRival(undelayed trialResult, pause holderDelay, by clock.Duration) bool {
 	s := e.runTrial("see whether the holder enters after the rival", undelayed.with(pause, by+e.smallDelay()))
 	return s.holderExits() > s.rivalEnters && s.worksAsLongAs(undelayed)
 }

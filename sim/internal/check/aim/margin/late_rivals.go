@@ -19,7 +19,7 @@ func delaysRivals(seed uint64) bool { return seed%2 == 0 }
 // delayRival tries each of the first distinct requests of the earliest rival late, and its reply, for as long as the code
 // tolerates. If the lease is known to be trusted for too long, a rival that gets in at once may only be its previous
 // holder, and does not count.
-func (e *cutSearch) delayRival(best *rivalEntry, isTrustedTooLong bool) {
+func (e rivalSearch) delayRival(best *rivalEntry, isTrustedTooLong bool) {
 	const most = 3 // requests. Each costs five trials, and a later one seldom starts the rival's count of the lease
 	if best.trialAt == nil || !e.alone || e.isOnRequest() {
 		return
@@ -46,7 +46,7 @@ func (e *cutSearch) delayRival(best *rivalEntry, isTrustedTooLong bool) {
 }
 
 // toleratedDelay returns for how long the rival of a trial waits for the reply to a request, up to the length of the lease.
-func (e *cutSearch) toleratedDelay(t trial, q *target.Target) clock.Duration {
+func (e rivalSearch) toleratedDelay(t trial, q *target.Target) clock.Duration {
 	t.rival.late = q.Aim(fault.LateReply, e.scale)
 	if !e.runTrial("see how long the rival waits for a reply", t).ran {
 		return 0
@@ -55,7 +55,7 @@ func (e *cutSearch) toleratedDelay(t trial, q *target.Target) clock.Duration {
 }
 
 // delayedRivals returns the trials in which a delay can help a rival, which sends the request some time after its start.
-func (e *cutSearch) delayedRivals(best rivalEntry, q *target.Target, afterStart, longest clock.Duration) (trials []trial) {
+func (e rivalSearch) delayedRivals(best rivalEntry, q *target.Target, afterStart, longest clock.Duration) (trials []trial) {
 	add := func(kind scenario.AimedKind, sent, by clock.Duration) {
 		t := best.trialAt(best.at - e.smallDelay())
 		t.rival.starts[0], t.rival.late = sent-afterStart, q.Aim(kind, by)
@@ -76,7 +76,7 @@ func (e *cutSearch) delayedRivals(best rivalEntry, q *target.Target, afterStart,
 }
 
 // bisectDelayedRival bisects for the length and the time of a delay that has let the rival in earlier.
-func (e *cutSearch) bisectDelayedRival(best *rivalEntry, s trialResult) {
+func (e rivalSearch) bisectDelayedRival(best *rivalEntry, s trialResult) {
 	late, started := s.rival.late, s.rival.starts[0]
 	ending := func(at clock.Duration) trial {
 		t := s.trial

@@ -19,7 +19,7 @@ import (
 // runWithoutRenewals runs a trial in which the holder stays in reach until some time, but loses each request that would renew
 // its lease. The rival should then get in as early as in the trial want. It also returns the requests that were answered, or nil
 // if it gives up.
-func (e *cutSearch) runWithoutRenewals(t trial, until clock.Duration, want trialResult) (s trialResult, answered []request) {
+func (e holderSearch) runWithoutRenewals(t trial, until clock.Duration, want trialResult) (s trialResult, answered []request) {
 	const most = 12 // renewals that look like other requests. Each costs a bisection
 	moved := t.cutMovedBy(never)
 	for range most {
@@ -55,7 +55,7 @@ func lossOf(renewal request, harmless []request, moved clock.Duration) holderDel
 }
 
 // leavesAt returns when the holder has left its section in the last run, which is of trial t, even if that was before its cut.
-func (e *cutSearch) leavesAt(t trial) clock.Duration {
+func (e holderSearch) leavesAt(t trial) clock.Duration {
 	_, until := e.outage(t)
 	return e.work.timesIn(e.lastRun.History, e.holder, e.cut(), until).leftAt
 }
@@ -66,7 +66,7 @@ func (r *cutResult) leavesLeaseAlone() bool {
 	if !r.isRenewal() || r.entry.trialAt == nil {
 		return false
 	}
-	before := *r.cutSearch
+	before := *r.trialRunner
 	before.lastAnswered = r.firstSent - 2 // the cut begins 1 ns after this, and so 1 ns before the first request
 	earlyRival := r.entry.trialAt(r.entry.at - r.smallDelay())
 	earlier := before.runTrial("see whether a rival gets in earlier without this request", earlyRival)

@@ -11,7 +11,7 @@ import (
 // that, each retry can be late too, and takes from the margin.
 
 // delayRetries delays the replies to the retries of the request that the last delay of a trial strikes.
-func (e *cutSearch) delayRetries(best *holderExit, q request) {
+func (e holderSearch) delayRetries(best *holderExit, q request) {
 	const most = 4 // retries. Each costs a bisection, and with more the holder counts as having no deadline
 	for n := 0; best.skipReason == searchplan.OK; n++ {
 		retried, again, ok := e.retry(*best, q)
@@ -38,7 +38,7 @@ func (e *cutSearch) delayRetries(best *holderExit, q request) {
 
 // retry returns the trial in which the holder gives up on a late reply, and is cut off only after it has sent the request
 // again. Ok is false unless the holder then works later, and the rival gets in no later.
-func (e *cutSearch) retry(best holderExit, q request) (_ trialResult, again request, ok bool) {
+func (e holderSearch) retry(best holderExit, q request) (_ trialResult, again request, ok bool) {
 	t := best.trial
 	t.delays = slices.Clone(t.delays)
 	late := &t.delays[len(t.delays)-1]

@@ -10,7 +10,19 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file finds the first moment at which a rival can begin the work, while the holder is cut off.
+// This file finds the first moment at which a rival can begin the work, while the holder is cut off. Take a key that the
+// holder has set for 10 s at time 0, and a rival that asks once when it starts:
+//
+//	the rival starts at   and begins its work at
+//	20 s                  20 s, so it needs no time once the lease is free
+//	5 s                   never
+//	10 s                  10 s, which a bisection finds to be the earliest
+//
+// A rival that can't be moved by its start, such as a peer, is paused instead, and asks when it wakes.
+
+// A rivalSearch moves the rivals of one cut point, and leaves the holder alone. Its further steps, for rivals that wait or
+// are delayed, are in the files with "rival" in their names.
+type rivalSearch struct{ *trialRunner }
 
 // A trialAt is one way to move a rival, such as its start or the end of its pause. It returns the trial in which the
 // rival asks at some time, or a fixed time after that.
@@ -41,7 +53,7 @@ type rivalEntry struct {
 
 // findEarliestEntry returns the earliest entry of a rival, over all ways in which the lease can end: it runs out, or a machine that has
 // granted it forgets that. Guesses are lengths of the lease.
-func (e *cutSearch) findEarliestEntry(undelayed trialResult, guesses []clock.Duration) rivalEntry {
+func (e rivalSearch) findEarliestEntry(undelayed trialResult, guesses []clock.Duration) rivalEntry {
 	best := e.findEntryAfter(undelayed, guesses)
 	for _, grantorFault := range e.grantorFaults() {
 		if isMoved := best.trialAt != nil; isMoved && !e.letsRivalInEarlier(grantorFault, best) {
@@ -63,12 +75,12 @@ func (e *cutSearch) findEarliestEntry(undelayed trialResult, guesses []clock.Dur
 	return best
 }
 
-func (e *cutSearch) isEarlier(a, b rivalEntry) bool {
+func (e rivalSearch) isEarlier(a, b rivalEntry) bool {
 	return a.rivalEnters < b.rivalEnters-e.precision()
 }
 
 // letsRivalInEarlier reports whether a rival gets in earlier after the fault of a grantor: a little, or at once.
-func (e *cutSearch) letsRivalInEarlier(grantorFault scenario.Fault, best rivalEntry) bool {
+func (e rivalSearch) letsRivalInEarlier(grantorFault scenario.Fault, best rivalEntry) bool {
 	trials := []trial{best.trialAt(best.at - e.smallDelay())}
 	for _, rival := range target.Rivals(&e.sc, e.holder) {
 		if from, ok := e.overdueFrom(rival); ok {
@@ -84,7 +96,7 @@ func (e *cutSearch) letsRivalInEarlier(grantorFault scenario.Fault, best rivalEn
 
 // overdueFrom returns when a pause of a peer may begin so that its timers are overdue at the cut. The holder must not
 // need it.
-func (e *cutSearch) overdueFrom(rival int) (_ clock.Duration, ok bool) {
+func (e rivalSearch) overdueFrom(rival int) (_ clock.Duration, ok bool) {
 	from := max(1, e.cut()-e.scale)
 	isAllowed := e.settings.ShortestPause <= e.cut()-from && e.horizon()-from <= e.settings.LongestPause
 	return from, isAllowed && slices.Contains(e.unreachableVoters, e.sc.Clients[rival].Name)
@@ -92,7 +104,7 @@ func (e *cutSearch) overdueFrom(rival int) (_ clock.Duration, ok bool) {
 
 // grantorFaults returns the faults that may make a machine forget what it has answered. A Redis server has none: the space
 // keeps one that has lost keys away until they have expired.
-func (e *cutSearch) grantorFaults() (faults []scenario.Fault) {
+func (e rivalSearch) grantorFaults() (faults []scenario.Fault) {
 	for _, client := range e.grantors() {
 		c := e.sc.Clients[client]
 		if e.MayRestart(c) {
@@ -105,20 +117,9 @@ func (e *cutSearch) grantorFaults() (faults []scenario.Fault) {
 	return faults
 }
 
-// grantors returns the clients and hosts that have answered the holder.
-func (e *cutSearch) grantors() (clients []int) {
-	for _, q := range e.answeredBy(e.lastAnswered) {
-		isNew := q.callee >= 0 && !slices.Contains(clients, q.callee)
-		if isNew && !slices.Contains(e.unreachableVoters, e.sc.Clients[q.callee].Name) {
-			clients = append(clients, q.callee)
-		}
-	}
-	return clients
-}
-
 // findEntryAfter tries one way to move a rival after another, until a rival is prompt. In the natural trial, none is
 // moved.
-func (e *cutSearch) findEntryAfter(natural trialResult, guesses []clock.Duration) rivalEntry {
+func (e rivalSearch) findEntryAfter(natural trialResult, guesses []clock.Duration) rivalEntry {
 	best := rivalEntry{trialResult: natural, unpaused: natural}
 	awake := e.cut()
 	if len(e.lateStarters) > 0 {
@@ -146,7 +147,7 @@ func (e *cutSearch) findEntryAfter(natural trialResult, guesses []clock.Duration
 
 // wakeRivals pauses each of some rivals, early or halfway. It bisects only those pauses after which a rival is the
 // quickest.
-func (e *cutSearch) wakeRivals(best *rivalEntry, others []int, awake clock.Duration, guesses []clock.Duration) {
+func (e rivalSearch) wakeRivals(best *rivalEntry, others []int, awake clock.Duration, guesses []clock.Duration) {
 	type choice struct {
 		trialAt
 		low, late, lag clock.Duration
@@ -180,11 +181,8 @@ func (e *cutSearch) wakeRivals(best *rivalEntry, others []int, awake clock.Durat
 	}
 }
 
-// grantTime is longer than a rival needs from its first request until its work.
-func (e *cutSearch) grantTime() clock.Duration { return 4*e.precision() + 2*e.connectTime() }
-
 // lag returns how long after a late time a rival begins, or never.
-func (e *cutSearch) lag(k trialAt, late clock.Duration) clock.Duration {
+func (e rivalSearch) lag(k trialAt, late clock.Duration) clock.Duration {
 	begins := e.runTrial("see how long a rival needs once the lease is free", k(late)).rivalEnters
 	if begins == never {
 		return never
@@ -201,7 +199,7 @@ func starting(t trial, nth int) trialAt {
 }
 
 // waking moves a rival by the end of its pause. All its timers that were due meanwhile fire then.
-func (e *cutSearch) waking(t trial, rival int, from clock.Duration) trialAt {
+func (e rivalSearch) waking(t trial, rival int, from clock.Duration) trialAt {
 	return func(at clock.Duration) trial {
 		t.rival.pause = scenario.Fault{Kind: fault.Pause, On: e.sc.Clients[rival].Name, At: from, For: max(1, at-from)}
 		return t
@@ -209,7 +207,7 @@ func (e *cutSearch) waking(t trial, rival int, from clock.Duration) trialAt {
 }
 
 // bisectRival bisects for the first time, above low, at which a moved rival gets in with no more than its lag.
-func (e *cutSearch) bisectRival(best *rivalEntry, k trialAt, low, late, lag clock.Duration, guesses []clock.Duration) {
+func (e rivalSearch) bisectRival(best *rivalEntry, k trialAt, low, late, lag clock.Duration, guesses []clock.Duration) {
 	if lag == never {
 		return
 	}
@@ -251,7 +249,7 @@ func (e *cutSearch) bisectRival(best *rivalEntry, k trialAt, low, late, lag cloc
 
 // keepIfEarlier takes what a bisection has found, if that is earlier. If it is as early, it may still have shown that it
 // is prompt.
-func (e *cutSearch) keepIfEarlier(best *rivalEntry, found rivalEntry, k trialAt, prompt bool) {
+func (e rivalSearch) keepIfEarlier(best *rivalEntry, found rivalEntry, k trialAt, prompt bool) {
 	if e.isEarlier(found, *best) {
 		best.trialResult, best.trialAt, best.at, best.isPrompt = found.trialResult, k, found.at, false
 	}
@@ -263,7 +261,7 @@ func (e *cutSearch) keepIfEarlier(best *rivalEntry, found rivalEntry, k trialAt,
 
 // lateRivals returns trials in which a rival asks at some time without a pause: one of its last requests before that is
 // late. That must stay within its timeout, so it works only if the rival happens to ask shortly before.
-func (e *cutSearch) lateRivals(natural trial, at clock.Duration) (trials []trial) {
+func (e *trialRunner) lateRivals(natural trial, at clock.Duration) (trials []trial) {
 	const most = 3 // requests. Each costs a run, and an earlier one would need a delay that its timeout does not allow
 	if !e.runTrial("list the requests of the rival", natural).ran {
 		return nil

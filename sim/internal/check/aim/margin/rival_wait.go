@@ -23,7 +23,7 @@ type burst struct {
 
 // skipRivalsWait removes as much of the wait as it can, and notes when the rest begins. Base is the earliest rival that
 // has neither a pause nor a delay.
-func (e *cutSearch) skipRivalsWait(best *rivalEntry, base trialResult) {
+func (e rivalSearch) skipRivalsWait(best *rivalEntry, base trialResult) {
 	asksByItself := e.alone && !e.isOnRequest() && best.due == 0 // and not for a user, or on a schedule
 	isMovedByStart := asksByItself && base.rival.starts[0] != never && base.rivalClient == e.rivals[0]
 	if !isMovedByStart {
@@ -56,7 +56,7 @@ func (e *cutSearch) skipRivalsWait(best *rivalEntry, base trialResult) {
 
 // lastBursts returns the last bursts of a rival before its work, the latest first. A burst from the same lines as a
 // later one goes to the end. It is mostly a heartbeat, but it may be the grant if one helper sends all requests.
-func (e *cutSearch) lastBursts(s trialResult) []burst {
+func (e rivalSearch) lastBursts(s trialResult) []burst {
 	const most = 4 // each costs a trial. With more between the grant and the work, the wait counts from the last request
 	if !e.runTrial("list the requests of the rival", s.trial).ran {
 		return nil
@@ -96,7 +96,7 @@ func burstsOf(requests []request, longestBreak clock.Duration) (all []burst) {
 type trialBy func(by clock.Duration) trial
 
 // delayingGrant holds a request back in the network.
-func (e *cutSearch) delayingGrant(base trial, q request) trialBy {
+func (e rivalSearch) delayingGrant(base trial, q request) trialBy {
 	return func(by clock.Duration) trial {
 		t := base
 		t.rival.starts[0] = max(0, base.rival.starts[0]-by)
@@ -107,7 +107,7 @@ func (e *cutSearch) delayingGrant(base trial, q request) trialBy {
 }
 
 // pausingBefore holds a request back by a pause, which ends when the request is sent in the base.
-func (e *cutSearch) pausingBefore(base trial, sent clock.Duration) trialBy {
+func (e rivalSearch) pausingBefore(base trial, sent clock.Duration) trialBy {
 	return func(by clock.Duration) trial {
 		t := starting(base, 0)(max(0, base.rival.starts[0]-by))
 		return e.waking(t, e.rivals[0], max(0, sent-by-e.connectTime()))(sent)
@@ -116,7 +116,7 @@ func (e *cutSearch) pausingBefore(base trial, sent clock.Duration) trialBy {
 
 // pauseBeforeGrant removes the wait that is left because the request has a timeout. The pause must begin before that timeout
 // does, and after the rival has set its timers. So a rival that asks at its start gets the lease in its second attempt.
-func (e *cutSearch) pauseBeforeGrant(best *rivalEntry, base trialResult, q request) {
+func (e rivalSearch) pauseBeforeGrant(best *rivalEntry, base trialResult, q request) {
 	if best.wait() <= e.grantTime() || e.settings.LongestPause == 0 {
 		return
 	}
@@ -136,7 +136,7 @@ func (e *cutSearch) pauseBeforeGrant(best *rivalEntry, base trialResult, q reque
 }
 
 // secondAttempt returns when the first rival of a trial repeats a request that it has made too early, or never.
-func (e *cutSearch) secondAttempt(t trial, q request) clock.Duration {
+func (e rivalSearch) secondAttempt(t trial, q request) clock.Duration {
 	if !e.runTrial("see when the rival asks again", t).ran {
 		return never
 	}
@@ -150,7 +150,7 @@ func (e *cutSearch) secondAttempt(t trial, q request) clock.Duration {
 }
 
 // bisectWait bisects for the most by which the work of a rival follows its earlier start.
-func (e *cutSearch) bisectWait(best *rivalEntry, base trialResult, earlier trialBy, shortest clock.Duration) {
+func (e rivalSearch) bisectWait(best *rivalEntry, base trialResult, earlier trialBy, shortest clock.Duration) {
 	wait := base.rivalEnters - best.waitsFrom - e.precision()
 	e.bisect(shortest, wait, []clock.Duration{shortest, wait}, func(by clock.Duration) (bool, clock.Duration) {
 		s := e.runTrial("bisect for the longest wait that the rival can skip", earlier(by))

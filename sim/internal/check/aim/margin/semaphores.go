@@ -22,7 +22,7 @@ func FillSlots(testbed Testbed, c Config) searchplan.Reason {
 	if !ok {
 		return searchplan.NoRequest
 	}
-	e := &cutSearch{env: v, baseline: b, cutPoint: grant, scale: max(b.sc.Lock.TTL, min(b.work.ttl, v.longestScale(b.sc.Lock.TTL)))}
+	e := &trialRunner{env: v, baseline: b, cutPoint: grant, scale: max(b.sc.Lock.TTL, min(b.work.ttl, v.longestScale(b.sc.Lock.TTL)))}
 	last := e.latestWithoutPause()
 	switch {
 	case !v.mayRun():
@@ -44,7 +44,7 @@ func FillSlots(testbed Testbed, c Config) searchplan.Reason {
 }
 
 // latestWithoutPause returns the trial in which the holder leaves its section the latest, by a late reply to its grant.
-func (e *cutSearch) latestWithoutPause() trialResult {
+func (e *trialRunner) latestWithoutPause() trialResult {
 	undelayed := trial{rival: unmovedRivals}
 	last := e.runTrial("see how long the holder works when it is cut off", undelayed)
 	reply := e.lateReply(e.groups()[0])
