@@ -32,10 +32,7 @@ type measurement struct {
 	origins   []candidateRun      // for the refuter
 	byRequest []*requestEstimates // the grant's, and those of the renewals
 	followUps []FollowUp
-
-	// The last cut point has shown these, so the bisections at the next one begin there.
-	scale           clock.Duration
-	lease, deadline clock.Duration
+	guesses   leaseGuesses
 }
 
 // isOpen reports whether another seed may show more. After a violation, only a better report is of use.
@@ -154,7 +151,7 @@ func (m *measurement) measureBaseline(b *baseline, wanted func(*requestEstimates
 		}
 		first := note(t, a)
 		for _, later := range b.samples(renewals[i+1:], isSame) {
-			if len(t.estimates) > 0 && !t.estimates[len(t.estimates)-1].idle && (first == nil || !m.isLike(first, later)) {
+			if len(t.estimates) > 0 && !t.estimates[len(t.estimates)-1].idle && (first == nil || !first.repeatsAt(later)) {
 				first = cmp.Or(note(t, later), first)
 			}
 		}
@@ -182,4 +179,51 @@ func (m *measurement) estimatesOf(id target.CallID) *requestEstimates {
 		return nil
 	}
 	return m.byRequest[i]
+}
+
+// measureCutPoint returns the estimate of a cut point, and its result if there is a margin. Last is the result of an
+// earlier cut point, or nil. Known are the estimates of other seeds.
+func (m *measurement) measureCutPoint(b *baseline, a cutPoint, last *cutResult, known []estimate) (estimate, *cutResult) {
+	needsNoDelay := func(f estimate) bool { return f.isNegative() && !delaysRivals(f.seed) }
+	job := cutPointJob{
+		env: m.env, baseline: b, at: a, seed: m.spec.seed, guesses: m.guesses,
+		earlier: last, otherSeeds: known, leastGap: m.leastGap(),
+		isTrustedTooLong: slices.ContainsFunc(m.byRequest[0].estimates, needsNoDelay),
+	}
+	f, r := job.measure()
+	m.guesses = job.guesses
+	if hasOwnTrials := r != nil && f.result == r; hasOwnTrials {
+		m.keepForLater(r)
+	}
+	return f, r
+}
+
+// leastGap returns the least margin that any estimate has shown so far.
+func (m *measurement) leastGap() clock.Duration {
+	least := never
+	for _, t := range m.byRequest {
+		for _, f := range t.estimates {
+			if f.margin != nil {
+				least = min(least, f.margin.Is)
+			}
+		}
+	}
+	return least
+}
+
+// keepForLater keeps a result as a starting point of the refuter. For the first seed, it also keeps the faults that the
+// search should aim at this lease.
+func (m *measurement) keepForLater(r *cutResult) {
+	m.noteOrigin(r)
+	if !m.OnlyMargin && m.spec.seed == m.firstSeed() {
+		m.followUps = append(m.followUps, r.followUps()...)
+	}
+}
+
+// firstSeed returns the first seed that has had a baseline.
+func (m *measurement) firstSeed() uint64 {
+	if estimates := m.byRequest[0].estimates; len(estimates) > 0 {
+		return estimates[0].seed
+	}
+	return m.spec.seed
 }
