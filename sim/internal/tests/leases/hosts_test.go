@@ -97,7 +97,8 @@ func TestMarginCountsUploads(t *testing.T) {
 func TestMarginCountsQueries(t *testing.T) {
 	machines.Need(t)
 	options := placeNamed("table").optionsFor(t)
-	job := hostJob{dial: func(p *sim.Process) keeper { return dialTable(p, false) }, rounds: 8, timeouts: []time.Duration{3 * time.Second}}
+	dial := func(p *sim.Process) keeper { return dialTable(p, false) }
+	job := hostJob{dial: dial, rounds: 8, timeouts: []time.Duration{3 * time.Second}}
 	job.hasMargin(t, marginOfLock-3*time.Second, options...)
 	job.obeys = true
 	job.hasMargin(t, marginOfLock, options...)

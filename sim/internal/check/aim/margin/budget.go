@@ -8,11 +8,13 @@ import (
 
 // This file limits the runs of a measurement. Take a leader among three peers that renews its lease at random intervals,
 // and reads on a timer. Each cut point takes about 80 runs, and each seed has four: the grant and a renewal, with all
-// voters and with a bare majority. The gap differs from seed to seed, so all eight seeds would be tried, in up to 2,500 runs.
+// voters and with a bare majority. The gap differs from seed to seed, so all eight seeds would be tried, in up to 2,500
+// runs.
 //
 // The budget is counted in events, so it is the same on each computer, and busy code gets fewer runs than quiet code.
 
-// usualBudget pays for 3,000 runs of 300 events, which is several times what a job with renewals needs. Only a test changes it.
+// usualBudget pays for 3,000 runs of 300 events, which is several times what a job with renewals needs. Only a test
+// changes it.
 var usualBudget = 1_500_000
 
 const (

@@ -28,8 +28,8 @@ func trustsFor(validity time.Duration) sim.Workload {
 func TestMeasurementStopsAtItsBudget(t *testing.T) {
 	margin.SetBudget(t, 2000) // enough to begin the first cut point, and no other
 	for validity, want := range map[time.Duration]struct{ summary, warning string }{
-		8500 * time.Millisecond: {summary: `not measured for "export": the measurement has spent its budget of runs. Let the code make ` +
-			`fewer requests in the test, or give the space a shorter Length. The smallest gap so far is 1.5`},
+		8500 * time.Millisecond: {summary: `not measured for "export": the measurement has spent its budget of runs. ` +
+			`Let the code make fewer requests in the test, or give the space a shorter Length. The smallest gap so far is 1.5`},
 		11 * time.Second: {summary: "The measurement is incomplete: the measurement has spent", warning: "The drift margin is -"},
 	} {
 		code := world.WorkloadOf(sim.Do(trustsFor(validity)))

@@ -10,10 +10,10 @@ import (
 	"driftlock/sim/internal/run/history"
 )
 
-// This file measures work whose requests ignore its deadline. Take a deadline of 8 s, and a client that waits up to 3 s for
-// a reply whatever its context says, as go-redis does. If three replies take 2.66 s each and the fourth request is lost,
-// the work ends at 11 s. The same holds after a renewal, for a job whose later renewals are lost, and for requests to another
-// host than the one that keeps the lease.
+// This file measures work whose requests ignore its deadline. Take a deadline of 8 s, and a client that waits up to 3 s
+// for a reply whatever its context says, as go-redis does. If three replies take 2.66 s each and the fourth request is
+// lost, the work ends at 11 s. The same holds after a renewal, for a job whose later renewals are lost, and for requests
+// to another host than the one that keeps the lease.
 
 // sendAtDeadline lets the holder send a request of its work just before its deadline, and cuts it off only then. It does
 // not know which goroutine works, or which request has the longest timeout, so it tries each.
@@ -110,7 +110,8 @@ func (e holderSearch) stretchWork(best *holderExit, t trial, chain requestChain,
 // withoutLossesFrom leaves the requests from some time on to a cut that begins then. A holder may notice a lost request at
 // once, by its broken connection, whereas it waits for its timeout during a cut.
 func (t trial) withoutLossesFrom(cut clock.Duration) trial {
-	t.delays = slices.DeleteFunc(slices.Clone(t.delays), func(h holderDelay) bool { return h.kind == lostRequest && h.at >= cut })
+	isInCut := func(h holderDelay) bool { return h.kind == lostRequest && h.at >= cut }
+	t.delays = slices.DeleteFunc(slices.Clone(t.delays), isInCut)
 	return t
 }
 

@@ -10,8 +10,9 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file finds the earliest rival without knowing how long the lease is. A trial cuts the holder off for a few times its
-// scale, which is a guess of that length. Take code that sets a rate limit's key for 1 s, and keeps a lease of 30 s in a table:
+// This file finds the earliest rival without knowing how long the lease is. A trial cuts the holder off for a few times
+// its scale, which is a guess of that length. Take code that sets a rate limit's key for 1 s, and keeps a lease of 30 s
+// in a table:
 //
 //	scale   the rival
 //	1 s     never gets in
@@ -30,7 +31,8 @@ type leaseFinder struct {
 	isTrustedTooLong bool
 }
 
-// The leaseGuesses are what the last cut point has shown, so that the bisections at the next one begin there. Zero is no guess.
+// The leaseGuesses are what the last cut point has shown, so that the bisections at the next one begin there. Zero is no
+// guess.
 type leaseGuesses struct {
 	scale    clock.Duration
 	lease    clock.Duration // from the cut to the rival's entry
@@ -48,7 +50,8 @@ func (l leaseFinder) findLease(b *baseline, a cutPoint) (r *cutResult, why searc
 		r, why = l.tryEachRival(&trialRunner{env: l.env, baseline: b, cutPoint: a, scale: scale, deadline: l.guesses.deadline})
 		stopsLate := r.entry.holderExits() > r.horizon() && !r.entry.isStillInside
 		outlasts := why == searchplan.OK && (r.entry.rivalEnters > r.horizon() || stopsLate)
-		mayWorkLater := why == searchplan.NoTrace && scale < max(slices.Max(l.knownTTLs(b.sc.Lock.TTL)), usualLease) && !l.settings.HasTTL
+		mayHaveLongerLease := scale < max(slices.Max(l.knownTTLs(b.sc.Lock.TTL)), usualLease) && !l.settings.HasTTL
+		mayWorkLater := why == searchplan.NoTrace && mayHaveLongerLease
 		if why != searchplan.NoRivalGetsIn && !outlasts && !mayWorkLater || !l.mayRun() {
 			break
 		}

@@ -8,9 +8,9 @@ import (
 )
 
 // This file turns a negative margin into a run that fails. The holder's exit and the rival's entry come from different
-// trials, many of which pause a machine, and a pause excuses an overlap. Take a holder that works until 10.05 s after a pause,
-// and a rival that enters at 9.95 s. This file runs the two together: first without the pause, then with a late reply
-// in its place, and only then with the pause. The report then shows both in their section for 100 ms.
+// trials, many of which pause a machine, and a pause excuses an overlap. Take a holder that works until 10.05 s after a
+// pause, and a rival that enters at 9.95 s. This file runs the two together: first without the pause, then with a late
+// reply in its place, and only then with the pause. The report then shows both in their section for 100 ms.
 
 // provokeOverlap runs a rival that begins at its earliest together with a holder that works until its latest. A pause
 // excuses sections that overlap, so it tries without first. It reports whether a run has failed.
@@ -43,7 +43,9 @@ func (r *cutResult) runOverlaps(trials []trial) (failed bool) {
 		run := r.try(r.scenario(t))
 		r.show(func(o Observer) { o.seeOverlap(t, run) })
 		_, until := r.outage(t)
-		failsAtExpiry := run != nil && run.Failed() && (run.Violation == nil || clock.Duration(run.At()) < until) // and not at that of a later lease, by chance
+
+		// A run may also fail by chance when a later lease expires.
+		failsAtExpiry := run != nil && run.Failed() && (run.Violation == nil || clock.Duration(run.At()) < until)
 		failed = failed || failsAtExpiry || run != nil && run.IsAccepted()
 		r.hasAcceptedOverlap = r.hasAcceptedOverlap || run != nil && run.IsAccepted()
 		if !failsAtExpiry {
@@ -62,9 +64,11 @@ func (r *cutResult) runOverlaps(trials []trial) (failed bool) {
 	return failed
 }
 
-// seekOverlap is a measurement of a cut point with a margin that is known, and negative without any delay. It needs no bisection.
+// seekOverlap is a measurement of a cut point with a margin that is known, and negative without any delay. It needs no
+// bisection.
 func (m *measurement) seekOverlap(b *baseline, a cutPoint, known estimate) estimate {
-	r := &cutResult{trialRunner: &trialRunner{env: m.env, baseline: b, cutPoint: a, scale: cmp.Or(m.guesses.scale, b.sc.Lock.TTL)}}
+	scale := cmp.Or(m.guesses.scale, b.sc.Lock.TTL)
+	r := &cutResult{trialRunner: &trialRunner{env: m.env, baseline: b, cutPoint: a, scale: scale}}
 	natural := trial{rival: unmovedRivals}
 	trials := r.lateRivals(natural, r.cut()+known.margin.Lease+r.precision())
 	known.excused = !r.runOverlaps(append([]trial{natural}, trials...))

@@ -7,19 +7,19 @@ import (
 	"driftlock/clock"
 )
 
-// This file finds out which requests renew the lease. Any request during the work may do so, whatever it looks like, so the
-// test is an experiment: a renewal is a request that keeps the rival out. Take a key of 12 s, and a job that sends a query at
-// 2.8 s and renews at 3 s:
+// This file finds out which requests renew the lease. Any request during the work may do so, whatever it looks like, so
+// the test is an experiment: a renewal is a request that keeps the rival out. Take a key of 12 s, and a job that sends a
+// query at 2.8 s and renews at 3 s:
 //
 //	the holder is cut off at   the rival gets in at
 //	0 s                        12 s
 //	2.9 s                      12 s, so the query has renewed nothing
 //	3.1 s                      15 s, so the request at 3 s is a renewal
 
-// runWithoutRenewals runs a trial in which the holder stays in reach until some time, but loses each request that would renew
-// its lease. The rival should then get in as early as in the trial want. It also returns the requests that were answered, or nil
-// if it gives up.
-func (e holderSearch) runWithoutRenewals(t trial, until clock.Duration, want trialResult) (s trialResult, answered []request) {
+// runWithoutRenewals runs a trial in which the holder stays in reach until some time, but loses each request that would
+// renew its lease. The rival should then get in as early as in the trial want. It also returns the requests that were
+// answered, or nil if it gives up.
+func (e holderSearch) runWithoutRenewals(t trial, until clock.Duration, want trialResult) (s trialResult, _ []request) {
 	const most = 12 // renewals that look like other requests. Each costs a bisection
 	moved := t.cutMovedBy(never)
 	for range most {
@@ -54,7 +54,8 @@ func lossOf(renewal request, harmless []request, moved clock.Duration) holderDel
 	return lost
 }
 
-// leavesAt returns when the holder has left its section in the last run, which is of trial t, even if that was before its cut.
+// leavesAt returns when the holder has left its section in the last run, which is of trial t, even if that was before its
+// cut.
 func (e holderSearch) leavesAt(t trial) clock.Duration {
 	_, until := e.outage(t)
 	return e.work.timesIn(e.lastRun.History, e.holder, e.cut(), until).leftAt
