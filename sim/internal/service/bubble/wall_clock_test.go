@@ -81,7 +81,7 @@ func TestNotesSayWhetherADateWasRead(t *testing.T) {
 // the faults that change its clocks or stop it.
 func generatedMachines(t *testing.T) (list []scenario.Scenario) {
 	kinds := []string{fault.Step, fault.Freeze, fault.Rate, fault.Suspend, fault.Pause}
-	spaces := []sim.Space{sim.Service().With("suspend"), sim.Service().Skew(time.Second), sim.Faulty()}
+	spaces := []sim.Space{sim.Service().With("suspend"), sim.Service().Skew(time.Second), sim.Faulty().VaryLock()}
 	seen := map[string]bool{}
 	for seed := range uint64(150) {
 		generated := sim.Generate(spaces[seed%3], seed)
