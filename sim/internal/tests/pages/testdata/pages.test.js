@@ -35,7 +35,7 @@ async function checkCalls(page) {
   page.click('.row.round-trip.write');
   await checkState(page);
   const [, step] = text('.chosen .step').split('#');
-  const inFlight = new RegExp(`GETSET.*sent at step ${step?.trim()},`);
+  const inFlight = new RegExp(`getset.*sent at step ${step?.trim()},`);
   check(inFlight.test(text('#state-text')), 'a call has the step at which it was sent');
   check(text('#state-text').includes('no server has a key'), 'and has not taken effect then');
   check(box('.chosen').bottom <= box('#state').top + 1, 'the panel does not cover the chosen row');
