@@ -13,6 +13,15 @@ func (l *line) listen() {
 	}
 }
 
+// HearsReleases begins to listen if the call's line may, and reports whether a release in another process will wake it.
+func (w *Waiter) HearsReleases() bool {
+	l := w.line
+	l.owner.mu.Lock()
+	defer l.owner.mu.Unlock()
+	l.listen()
+	return l.stop != nil
+}
+
 // hear takes a message from the key's channel. A plea wakes no call, even without TakesTurns, because the key is still
 // held and the call would waste an attempt of its retry policy.
 func (l *line) hear(message string) {
