@@ -82,7 +82,7 @@ func followPauseExample(yours machine) {
 	plain := strings.NewReplacer("fence, _ := token.Fence()", "", "WriteFenced(p.Context(), fence)", "Write(p.Context())")
 	yours.save("pause_test.go", plain.Replace(fenced))
 	yours.run(test, 1, "stale-write")
-	yours.run("rm pause_test.go", 0)
+	yours.run("rm pause_test.go testdata/driftlock/TestPause*", 0)
 }
 
 // codeBlockOf returns the first code block of a page that has this beginning.
@@ -123,5 +123,5 @@ func followPropertiesGuide(yours machine) {
 	code = strings.Replace(code, "lock := p.Lock()\n", block("lock := "), 1)
 	code = strings.Replace(code, `"driftlock/sim"`, `"driftlock/redlock"; "driftlock/sim"`, 1)
 	save(code)
-	yours.run("go test -vet=off -run TestJob -rapid.seed=1 && rm job_test.go", 0)
+	yours.run("go test -vet=off -run TestJob -rapid.seed=1 && rm job_test.go testdata/driftlock/TestJob*", 0)
 }
