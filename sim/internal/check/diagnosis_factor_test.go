@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"context"
 	"regexp"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
+	"driftlock/sim"
 	"driftlock/sim/internal/explain"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
@@ -103,4 +105,19 @@ func TestCodeWithItsOwnFactorGetsAdvice(t *testing.T) {
 	if len(why.Prevention) > 0 || !strings.HasPrefix(strings.Join(why.Advice, ""), "a drift factor of 0.1 ") {
 		t.Errorf("%+v, want a factor that is not said to be tried", why)
 	}
+}
+
+// The option overrides each factor that the diagnosis tries, and the overstay also needs a fault that stops the renewals.
+func TestRenewedLockWithItsOwnFactorIsAdvisedALargerOne(t *testing.T) {
+	thorough(t)
+	const ttl = 10 * time.Second
+	work := func(p *sim.Process) {
+		lock := p.Lock(redlock.WithClockDriftFactor(0.01), redlock.WithRenewInterval(3*time.Second))
+		redlock.Do(p.Context(), lock, "k", ttl, func(ctx context.Context, _ redlock.Token) error {
+			defer p.Critical("work")()
+			return clock.Sleep(ctx, p.Clock(), 12*time.Second)
+		})
+	}
+	r := check(t, sim.Service().Clients(2, 2).Nodes(1, 1).Drift(clock.Percent), 20, work)
+	says(t, r.text, `0\.02`, "!no setting that was tried")
 }
