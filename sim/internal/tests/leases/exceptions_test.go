@@ -9,11 +9,9 @@ import (
 // exceptions has each lease that the search cannot measure, by the name of its subtest and its own name, with the reason.
 var exceptions = map[string]searchplan.Reason{
 	"TestMarginIsTheArithmetic/host/287 import":       searchplan.NoDeadline,
-	"TestMarginIsTheArithmetic/host/332 import":       searchplan.EndsEarly,
 	"TestMarginIsTheArithmetic/host/392 import":       searchplan.EndsEarly,
 	"TestMarginIsTheArithmetic/host/437 import":       searchplan.Retries,
 	"TestMarginIsTheArithmetic/key/235 export":        searchplan.NoDeadline,
-	"TestMarginIsTheArithmetic/key/490 import":        searchplan.EndsEarly,
 	"TestMarginIsTheArithmetic/peers/168 export":      searchplan.NoDeadline,
 	"TestMarginIsTheArithmetic/peers/198 import":      searchplan.EndsEarly,
 	"TestMarginIsTheArithmetic/peers/288 export":      searchplan.EndsEarly,
