@@ -187,9 +187,10 @@ func (m *measurement) measureCutPoint(b *baseline, a cutPoint, last *cutResult, 
 	needsNoDelay := func(f estimate) bool { return f.isNegative() && !delaysRivals(f.seed) }
 	job := cutPointJob{
 		env: m.env, baseline: b, at: a, seed: m.spec.seed, guesses: m.guesses,
-		earlier: last, otherSeeds: known, leastGap: m.leastGap(),
+		earlier: last, otherSeeds: known,
 		isTrustedTooLong: slices.ContainsFunc(m.byRequest[0].estimates, needsNoDelay),
 	}
+	job.leastGap, job.leastWithNoPause = m.leastGaps()
 	f, r := job.measure()
 	m.guesses = job.guesses
 	if hasOwnTrials := r != nil && f.result == r; hasOwnTrials {
@@ -198,17 +199,20 @@ func (m *measurement) measureCutPoint(b *baseline, a cutPoint, last *cutResult, 
 	return f, r
 }
 
-// leastGap returns the least margin that any estimate has shown so far.
-func (m *measurement) leastGap() clock.Duration {
-	least := never
+// leastGaps returns the least margin that any estimate has shown so far, and the least one without NeedsPause.
+func (m *measurement) leastGaps() (least, withNoPause clock.Duration) {
+	least, withNoPause = never, never
 	for _, t := range m.byRequest {
 		for _, f := range t.estimates {
 			if f.margin != nil {
 				least = min(least, f.margin.Is)
 			}
+			if f.margin != nil && f.margin.NeedsPause == 0 {
+				withNoPause = min(withNoPause, f.margin.Is)
+			}
 		}
 	}
-	return least
+	return least, withNoPause
 }
 
 // keepForLater keeps a result as a starting point of the refuter. For the first seed, it also keeps the faults that the
