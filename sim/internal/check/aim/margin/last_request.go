@@ -5,6 +5,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/arith"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
@@ -28,8 +29,16 @@ func (e holderSearch) sendAtDeadline(best *holderExit) {
 	}
 	t := best.unpaused()
 	t.cutsOffHosts = len(e.reachableHosts) > 0
-	connected, work := e.runWithoutRenewals(t, best.rivalEnters, best.trialResult)
+	connected, work, renewals := e.runWithoutRenewals(t, best.rivalEnters, best.trialResult)
 	if len(work) == 0 {
+		isWork := func(q request) bool {
+			isSame := func(renewal request) bool { return renewal.id.ByStack() == q.id.ByStack() }
+			return during.has(q.SentAt()) && !slices.ContainsFunc(renewals, isSame)
+		}
+		// The margin may lack the timeout of a request of the work. That of a retried holder is marked as a bound already.
+		if len(renewals) == maxLosses && !best.isRetried && slices.ContainsFunc(e.allRequests, isWork) {
+			best.skipReason = searchplan.Capped
+		}
 		return
 	}
 
@@ -85,7 +94,7 @@ func (e holderSearch) stretchWork(best *holderExit, t trial, chain requestChain,
 		for _, like := range bySite(chain.earlier) {
 			slow = slow.with(atEvery(lateReply, like), max(1, each))
 		}
-		s, _ := e.runWithoutRenewals(slow, cut, best.trialResult)
+		s, _, _ := e.runWithoutRenewals(slow, cut, best.trialResult)
 		if !s.ran || !e.getsIn(s, best.trialResult) {
 			return false, total // the work itself renews the lease, so the bisection ends
 		}

@@ -16,19 +16,23 @@ import (
 //	2.9 s                      12 s, so the query has renewed nothing
 //	3.1 s                      15 s, so the request at 3 s is a renewal
 
+// maxLosses is how many renewals that look like other requests are lost one by one. Each costs a bisection.
+const maxLosses = 12
+
 // runWithoutRenewals runs a trial in which the holder stays in reach until some time, but loses each request that would
 // renew its lease. The rival should then get in as early as in the trial want. It also returns the requests that were
-// answered, or nil if it gives up.
-func (e holderSearch) runWithoutRenewals(t trial, until clock.Duration, want trialResult) (s trialResult, _ []request) {
-	const most = 12 // renewals that look like other requests. Each costs a bisection
+// answered, or nil if it gives up, and the renewals that it has found.
+func (e holderSearch) runWithoutRenewals(
+	t trial, until clock.Duration, want trialResult,
+) (s trialResult, answered, renewals []request) {
 	moved := t.cutMovedBy(never)
-	for range most {
+	for range maxLosses {
 		if s = e.runTrial("keep the holder in reach", e.withCutAt(t, until)); !s.ran {
 			break
 		}
 		sent := answeredRequests(e.lastRun, e.holder, nil, min(until, e.leavesAt(s.trial)))
 		if e.getsIn(s, want) {
-			return s, sent
+			return s, sent, renewals
 		}
 		sent = slices.DeleteFunc(sent, func(q request) bool { return q.SentAt() < e.lastAnswered+moved || e.isToReachableHost(q) })
 		n := sort.Search(len(sent), func(i int) bool {
@@ -38,19 +42,22 @@ func (e holderSearch) runWithoutRenewals(t trial, until clock.Duration, want tri
 		if n == len(sent) {
 			break
 		}
-		t = t.with(lossOf(sent[n], sent[:n], moved), 0)
+		t = t.with(lossOf(sent[n], sent, moved), 0)
+		renewals = append(renewals, sent[n])
 	}
-	return s, nil
+	return s, nil, renewals
 }
 
-// lossOf returns the fault that loses a renewal. It loses the later ones too, unless it can't tell them from the harmless
-// requests before the renewal. The requests are from a trial whose delays have moved them by some time.
-func lossOf(renewal request, harmless []request, moved clock.Duration) holderDelay {
-	isAlike := func(q request) bool { return q.Name == renewal.Name && q.Key == renewal.Key }
+// lossOf returns the fault that loses a renewal. It loses the later ones too, unless that would also strike requests that
+// other lines of the code have sent. The requests are from a trial whose delays have moved them by some time.
+func lossOf(renewal request, sent []request, moved clock.Duration) holderDelay {
+	isAlike := func(q request) bool {
+		return q.Name == renewal.Name && q.Key == renewal.Key && q.id.ByStack() != renewal.id.ByStack()
+	}
 	renewal.At -= int64(moved) // withDelay adds that again
 	renewal.From = renewal.SentAt()
 	lost := atEvery(lostRequest, []request{renewal})
-	lost.isEvery = !slices.ContainsFunc(harmless, isAlike)
+	lost.isEvery = !slices.ContainsFunc(sent, isAlike)
 	return lost
 }
 
