@@ -151,7 +151,10 @@ func (m *measurement) measureBaseline(b *baseline, wanted func(*requestEstimates
 		}
 		first := note(t, a)
 		for _, later := range b.samples(renewals[i+1:], isSame) {
-			if len(t.estimates) > 0 && !t.estimates[len(t.estimates)-1].idle && (first == nil || !first.repeatsAt(later)) {
+			// In a loop of queries, only a later round may show an overlap that needs no pause.
+			least, withNoPause := m.leastGaps()
+			matters := len(t.estimates) > 0 && (!t.estimates[len(t.estimates)-1].idle || least < min(0, withNoPause))
+			if matters && (first == nil || !first.repeatsAt(later)) {
 				first = cmp.Or(note(t, later), first)
 			}
 		}
