@@ -9,11 +9,12 @@ import (
 )
 
 // Each of many clients waits for a little longer than each of a few, so it may have up to twice their events.
+// That holds only with VaryLock: with production's retries, each release wakes all waiters.
 func TestEventsGrowWithTheClientsAndNotWithTheirSquare(t *testing.T) {
 	testkit.Thorough(t)
 	events := func(clients int) (sum int) {
 		for seed := range uint64(40) {
-			h, err := runner.Run(Generate(Drift(clock.Percent).Clients(clients, clients), seed))
+			h, err := runner.Run(Generate(Drift(clock.Percent).VaryLock().Clients(clients, clients), seed))
 			if err != nil {
 				t.Fatal(err)
 			}

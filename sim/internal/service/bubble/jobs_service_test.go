@@ -101,15 +101,11 @@ func (s *jobService) attend(ctx context.Context, id string) {
 	if !s.LookFirst && !s.open(ctx, id) {
 		return
 	}
+	ctx = context.WithoutCancel(ctx) // a job that is not finished and recorded would run again
 	done := make(chan error, 1)
 	go func() { done <- s.Run(ctx, id) }()
-	select {
-	case err := <-done:
-		if err == nil {
-			s.Redis.Set(ctx, "state:"+id, "done", 0)
-		}
-	case <-ctx.Done():
-		<-done
+	if err := <-done; err == nil {
+		s.Redis.Set(ctx, "state:"+id, "done", 0)
 	}
 }
 
