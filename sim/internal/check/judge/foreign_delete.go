@@ -16,12 +16,22 @@ import (
 	"driftlock/sim/internal/run/rules"
 )
 
-// leaseKeys has, by the family of marked work, the families of the keys that its client has held at each of its marks in
-// runs without faults. A list only gets shorter.
+// A plain DEL releases a lock even if it has meanwhile passed to another client. A test with simtest.LockKeys has an
+// invariant for that. This file finds the bug in other tests, and reports it as foreign-delete:
+//
+//	0s  c1 sends SET lock:wallet 1 EX 5 NX, and does the marked work "balance"
+//	2s  c1 is paused just before its DEL, so the key expires at 5s
+//	6s  c2 sets the key. Then c1 goes on, and its DEL deletes c2's key
+//
+// Not every key that is set with NX is a lock, and deleting another client's cache entry does no harm. So a key counts
+// only if, in the runs without faults, clients have held it each time that they did the work.
+
+// leaseKeys maps each name pattern of marked work to the patterns of the keys that may protect it. Those are the keys
+// that a client has held at every mark of that work in runs without faults, so a list only gets shorter.
 type leaseKeys map[string][]string
 
-// foreignDelete finds an unlock that does not compare the value: a client sets a key if it is free, does marked work, and deletes
-// the key when another client has it. A test with simtest.LockKeys has an invariant for that.
+// foreignDelete returns a finding if a client sets a key that is free, does marked work, and then deletes the key when it
+// has another client's value.
 func (j Judge) foreignDelete(o *outcome.Outcome) []outcome.Finding {
 	h := o.History
 	held := map[int16]map[history.Text]string{} // by client: the keys that it has set and not deleted, each with its work
@@ -61,8 +71,8 @@ func (j Judge) foreignDelete(o *outcome.Outcome) []outcome.Finding {
 	return nil
 }
 
-// narrowLeaseKeys keeps the keys that a client has had at one more mark. Work that is also done without a key, as without an
-// entry of a cache, does not rest on it.
+// narrowLeaseKeys removes from the work's list each key that a client did not hold at this mark. If the work is also done
+// without a key, that key doesn't protect it.
 func (j Judge) narrowLeaseKeys(work string, keys []string) {
 	if known, isKnown := j.leaseKeys[work]; isKnown {
 		keys = slices.DeleteFunc(keys, func(key string) bool { return !slices.Contains(known, key) })

@@ -9,16 +9,22 @@ import (
 	"driftlock/sim/scenario"
 )
 
+// A saved failure can pass although its bug is intact, only because the lock has to dial in this run. Say the file pauses
+// c1 before the reply to its acquire. That pause begins as soon as the call has sent something:
+//
+//	with a connection  c1 sends SET, and is paused. The key expires during the pause, which shows the bug
+//	without one        c1 sends its handshake, and is paused. It sends SET only afterwards, so the run passes
+//
+// The file doesn't record whether the lock had a connection. So the scenario runs as it is first. If it passes, this file
+// makes a variant that aims the pause at the SET itself.
+
 // wasFailure reports whether a scenario was saved from a run that failed.
 func wasFailure(sc *scenario.Scenario) bool {
 	return sc.SavedBy > 0 || sc.Expect != nil && !sc.Expect.OK
 }
 
-// pausedAfterHandshake moves the pauses of a saved failure from the calls of a lock to their first commands.
-//
-// A pause before the reply to an acquire begins as soon as the call has sent something. If the lock had a connection when
-// the file was saved, that was its SET. If it has to dial in this run, the pause is over before the key exists. The file
-// does not tell which it was, so it runs as it is first.
+// pausedAfterHandshake moves the pauses of a saved failure from the calls of a lock to their first commands for the key.
+// It returns that variant, or nil if there is no pause to move.
 func (n nearMiss) pausedAfterHandshake() (variants []scenario.Scenario) {
 	o := n.run
 	expectsPass := o.Scenario.Expect != nil && o.Scenario.Expect.OK

@@ -14,6 +14,13 @@ import (
 	"driftlock/sim/scenario"
 )
 
+// Code that retries without a pause floods a server just when that server is in trouble. No invariant notices that, so
+// this file reports it as retry-storm. Say Redis answers with errors, a round trip takes 2ms, and c1 loops until its GET
+// succeeds. A second later the same request has failed 500 times, and no timer has woken c1 in between.
+//
+// A loop that sleeps after each error has a timer in each round, and is not reported. Neither are 500 requests that are
+// sent at the same instant, because those are a burst and no loop.
+
 // stormRounds is how often one request must fail. A loop that backs off has a timer in each round, so the rounds count only if
 // timers have woken the machine in fewer than half of them.
 const stormRounds = 500
@@ -21,8 +28,8 @@ const stormRounds = 500
 // stormTime is the longest that those rounds may take. A slower loop waits for something else, such as a blocking read or its users.
 const stormTime = 25 * time.Second
 
-// retryStorm finds a loop that repeats a failing request at once, however many other requests a round has. Only machines see
-// all timers.
+// retryStorm finds a loop that repeats a failing request at once, however many other requests a round has. It needs full
+// simulation, because only that sees all timers.
 func (j Judge) retryStorm(o *outcome.Outcome) []outcome.Finding {
 	h := o.History
 	if len(h.Calls) < stormRounds || !hooks.Enabled() {

@@ -17,9 +17,17 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file finds the code that still waits at the end of the calm time.
+// Code that waits forever violates no invariant. But a run of a service ends with a recovery period without faults, and
+// by its end such waits should be over. This file turns three kinds of waits into findings:
+//
+//	stuck-action    c1 has begun the action "receive" at …, which has not returned after 55m without faults
+//	stuck-call      c1 still waits for the reply to its GET at …
+//	goroutine-leak  1761 goroutines of c1 have piled up at …, and are still there after 55m without faults
+//
+// A wait may just be long, as with a timeout of five minutes. So each finding has a LongestCalm, up to which the recovery
+// period is lengthened before the finding counts.
 
-// waitAt returns a finding about a goroutine that waits at the end of the calm time.
+// waitAt returns a finding about a goroutine that still waits at the end of the recovery period.
 func (j Judge) waitAt(o *outcome.Outcome, name rules.Warning, trace string) outcome.Finding {
 	line := callsite.InnermostLine(callsite.Parse(trace))
 	return outcome.Finding{Name: name, Line: line, Trace: trace, At: int64(o.Scenario.Until), LongestCalm: j.longestCalmFor(o)}
@@ -43,8 +51,9 @@ func (j Judge) stuckActions(o *outcome.Outcome) (all []outcome.Finding) {
 	return all
 }
 
-// stuckCall finds a call that waits on a silent connection. In a protocol that the simulator does not know, a message may
-// await no reply. Then it counts if its own goroutine reads, or if its client has stopped making requests.
+// stuckCall finds a call that waits on a silent connection. In a protocol that the simulator doesn't know, a message may
+// expect no reply. Such a message counts only if the goroutine that sent it is reading, or if its client has stopped
+// making requests.
 func (j Judge) stuckCall(o *outcome.Outcome) []outcome.Finding {
 	waiting := endlessCall(o)
 	if waiting == nil || len(o.Notes.Waits.Actions) > 0 { // those say the same
@@ -75,7 +84,8 @@ func makesRequestInCalmTime(o *outcome.Outcome, client int) bool {
 	})
 }
 
-// getsOnWithoutSilence reports whether the client of a waiting call makes requests in the calm time if no connection goes silent.
+// getsOnWithoutSilence repeats a run without its silent connections. It reports whether the client of the waiting call
+// then makes requests in the recovery period.
 func (t trial) getsOnWithoutSilence(o *outcome.Outcome) bool {
 	sc := o.Scenario.Clone()
 	sc.Aimed = slices.DeleteFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.Kind == fault.Silence })
