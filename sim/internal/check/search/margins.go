@@ -12,6 +12,15 @@ import (
 	"driftlock/sim/tune/grid"
 )
 
+// simtest.Margins, the sweeps of margins and the advice of a report need the drift margin without the rest of a search.
+// This file runs only that measurement. Take a lease of 10s whose holder stops 250ms early, and clocks that drift by 1 %.
+// The result is one margin of 54ms for that work.
+//
+// A negative margin makes runs fail, so a failed check doesn't end the measurement. But if a run has failed although no
+// margin is negative, the code has another bug, and its figures mean little. Each margin is then replaced by a reason:
+//
+//	the code has failed for another reason than drift, so run simtest.Check for a report: …
+
 // Margins measures the drift margin of each piece of work for as long as goOn says, and makes no other search. It returns an
 // error if the code panics, does not end, or marks no work.
 func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
