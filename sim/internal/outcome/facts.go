@@ -18,7 +18,15 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file has the facts about a run that more than one stage reads.
+// The judge, the coverage, the search and the report ask many of the same questions about a run. This file answers each
+// in one place. Three of them are easy to confuse, because each asks in its own way whether a run is free of faults:
+//
+//	the scenario has only      OnlyDrifts  IsFaultless  HasOnlyAimedFaults
+//	a clock that is 1 % fast   true        true         false
+//	an aimed pause             false       false        true
+//	a crash at 5s              false       false        false
+//	requests lost at random    false       false        true
+//	replies lost at random     true        false        true
 
 // Has reports whether the run has an event of a kind.
 func (o *Outcome) Has(kind history.EventKind) bool {
@@ -34,14 +42,16 @@ func (o *Outcome) Drifts() bool { return Drifts(o.Scenario) }
 // Drifts reports whether a clock runs fast or slow in a scenario.
 func Drifts(sc scenario.Scenario) bool { return scenario.ClockBound{}.Including(&sc).DriftPPM > 0 }
 
-// OnlyDrifts reports whether nothing else happens to the machines or their messages.
+// OnlyDrifts reports whether the scenario has no fault of a machine other than drift, no aimed fault, no cut, and no
+// random loss or delay of requests. Unlike IsFaultless, it ignores the replies and the network's rules.
 func (o *Outcome) OnlyDrifts() bool {
 	sc := &o.Scenario
 	return len(sc.Aimed)+len(sc.Network.Cuts)+sc.Network.Request.LossPPM+sc.Network.Request.SlowPPM == 0 &&
 		!slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.Kind != fault.Rate })
 }
 
-// HasOnlyAimedFaults reports whether nothing else goes wrong in a run, so that advice about aimed faults fits its whole cause.
+// HasOnlyAimedFaults reports whether the scenario has no timed fault, no cut and no drift, so that advice about aimed
+// faults fits the cause of its failure.
 func (o *Outcome) HasOnlyAimedFaults() bool {
 	return len(o.Scenario.Faults) == 0 && len(o.Scenario.Network.Cuts) == 0 && !o.Drifts()
 }

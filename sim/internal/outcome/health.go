@@ -17,7 +17,17 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file reads from a run whether the code works: whether its actions are answered, and whether its marked work recurs.
+// After the faults are over, a service should work again. This file reads from one run whether it does. It looks at the
+// second half of the recovery period, so that the code has the first half to recover. If the faults end at 20s and the
+// run at 80s:
+//
+//	the work "export" begins at 5s and at 55s       it works
+//	the work "export" begins only at 5s             it has stopped
+//	each probe of "checkout" gets 200 or 404        it works, because a refusal is an answer too
+//	one of three probes of "checkout" gets 503      it has stopped
+//
+// A probe is an extra call of an action in that time. One run gives only a suspicion, which package search checks with
+// longer runs.
 
 // An Answer is what one call of an action has got.
 type Answer struct {
@@ -72,8 +82,8 @@ func (o *Outcome) lastRequests() map[*inputs.Step]*history.Call {
 	return requests
 }
 
-// A Health says how each action or each piece of marked work has fared in the second half of the calm time. A run with probes
-// has the names of actions, and any other the families of work.
+// A Health says how each action or each piece of marked work has fared in the second half of the recovery period. Its
+// names are those of actions if the run has probes, and otherwise the name patterns of marked work.
 type Health struct {
 	isOfActions bool
 	states      map[string]state
@@ -89,7 +99,7 @@ const (
 	failing        // probes keep failing
 )
 
-// Health returns the health of the code in a run. The run must have got to the end of its calm time.
+// Health returns the health of the code in a run. The run must have reached the end of its recovery period.
 func (o *Outcome) Health() Health {
 	if o.Scenario.Service.Probes > 0 {
 		return Health{isOfActions: true, states: o.actionStates()}
@@ -114,8 +124,9 @@ func (h Health) HasStopped(name string) bool {
 	return h.states[name] == unseen
 }
 
-// FewProbes is the number of rounds up to which one failed probe is a suspicion. With more rounds, so many probes must fail, one
-// of them in the last third of their time: a probe may meet a stale connection, and that may open a circuit breaker for a while.
+// FewProbes is the number of rounds up to which a single failed probe marks an action as failing. With more rounds,
+// FewProbes probes must fail, one of them in the last third of the probing time. That is because a probe may meet a stale
+// connection, which may open a circuit breaker for a while.
 const FewProbes = 3
 
 func (o *Outcome) actionStates() map[string]state {
@@ -182,7 +193,7 @@ func (o *Outcome) WorksInCalm(work string) bool {
 	return o.healthOfWork(rules.CalmFrom(&o.Scenario)).IsSeen(work)
 }
 
-// HasStoppedUnderLock reports whether a family of work is no longer done in the second half of the calm time, although its
+// HasStoppedUnderLock reports whether some work is no longer done in the second half of the recovery period, although its
 // lock is still granted or renewed then. Its lock is the last key that a client has taken before it did the work.
 func (o *Outcome) HasStoppedUnderLock(work string) bool {
 	if o.Scenario.Service.Probes > 0 || !o.Health().HasStopped(work) {
