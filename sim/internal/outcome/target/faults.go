@@ -13,7 +13,14 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// Preemption returns the fault that strikes a visit of a scenario's run.
+// This file has helpers for those who derive an aimed fault from the history of a run. Preemption aims at a point in the
+// code, and TakesLock finds the calls that have given a client a lock.
+//
+// Reaimed moves a fault to other calls from the same lines. Say that a pause has hit c1's SET at 2s, and a loop sends
+// that SET at 5s and 8s too. Reaimed returns two scenarios: the first pauses c1 at the call of 8s, and the second at that
+// of 5s.
+
+// Preemption returns the fault that preempts a goroutine at a point that it has visited in the scenario's run.
 func Preemption(sc *scenario.Scenario, v notes.Visit) scenario.Aimed {
 	return scenario.Aimed{
 		Kind: fault.Preempt, On: sc.Clients[v.Client].Name, Call: v.Call, Key: v.Function, From: clock.Duration(v.From), Nth: v.Nth,
