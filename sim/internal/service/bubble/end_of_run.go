@@ -11,7 +11,13 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file ends a run on machines: processes return, the functions given to Cleanup run, and crashed machines unwind.
+// When the simulated time of a run is over, its goroutines still exist. One of a crashed machine may hold a global mutex,
+// which the next run needs. But if it ran on at once, the functions given to Cleanup would see work that the crash has
+// prevented. So in full simulation a run ends in this order. Say it is over at 60s, and c1 has crashed for good:
+//
+//	60s  the other clients shut down. They get up to a minute, and here the last returns at 62s
+//	62s  the functions given to Cleanup run
+//	62s  once those have returned or wait, c1 unwinds, and all goroutines get a limited number of turns to end
 
 // awaitProcesses gives the processes a minute to shut down, before Cleanup closes what they use.
 func (d *machineDriver) awaitProcesses() {
@@ -30,8 +36,8 @@ func (d *machineDriver) hasBusyUser() bool {
 	return false
 }
 
-// cleanUp starts cleanUp, and lets crashed machines run only when it has ended or waits. So a
-// function given to Cleanup sees nothing that they did not do before their crash.
+// cleanUp runs the functions given to Cleanup. Crashed machines unwind only when those functions have returned or wait,
+// so the functions see only what a machine did before its crash.
 func (d *machineDriver) cleanUp(cleanUp func()) {
 	d.awaitProcesses()
 	f := d.fleet

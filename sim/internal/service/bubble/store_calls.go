@@ -17,10 +17,17 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file records the calls on a connection to a store. A reply is recorded when the store sends it, because a statement
-// that has committed matters also if its client never learns that.
+// A simulated database gets only bytes from its clients, but the history needs statements and their results. This file
+// records them as they pass through a connection. A reply is recorded when the store sends it, because a statement that
+// has committed matters even if its client never learns that:
+//
+//	2s      c1 writes COMMIT to its socket. callStore adds a call to the history
+//	2.001s  the store answers. answerCalls gives the call its reply, followed by "(not received)"
+//	2.002s  c1 reads the answer, and finish removes that remark. If the reply is lost, the remark stays
+//
+// The store also asks here whether an aimed fault delays its commit, or makes its statement time out.
 
-// storeCalls are those of the end that has dialled.
+// storeCalls are the calls on one connection to a store. They belong to the client's socket.
 type storeCalls struct {
 	config.Conversation
 	open    []*storeCall // that the store has not answered
@@ -38,7 +45,7 @@ type storeCall struct {
 // slowAnswer is the time after which an answer says how long it has taken.
 const slowAnswer = 250 * time.Millisecond
 
-// callsTo returns nil unless a port of a client is that of a store.
+// callsTo returns the storeCalls for a new connection to a port of a machine, or nil if no store listens there.
 func (d *machineDriver) callsTo(client, port int) *storeCalls {
 	if store := d.w.Rules().Stores[d.w.Scenario.Clients[client].Name]; store != nil && store.Port() == port {
 		return &storeCalls{Conversation: store.Converse()}
@@ -46,7 +53,7 @@ func (d *machineDriver) callsTo(client, port int) *storeCalls {
 	return nil
 }
 
-// callStore is for a write of the client.
+// callStore records the call, if any, that the client sends by writing b.
 func (s *socket) callStore(b []byte) {
 	if call, ok := s.calls.Sent(b); ok {
 		c := new(storeCall)
@@ -65,7 +72,7 @@ func (s *socket) announce(call history.Call) *storeCall {
 	return &storeCall{len(h.Calls) - 1, answered}
 }
 
-// endSession is for the store's end of a connection, when that is closed.
+// endSession records when a session has ended. It is called when the store's end of the connection is closed.
 func (s *socket) endSession() {
 	caller, h := s.peers.dialled[s.kernel.Remote], &s.d.w.History
 	if caller != nil && caller.calls != nil && caller.calls.session > 0 && !h.Closed {
@@ -74,7 +81,7 @@ func (s *socket) endSession() {
 	}
 }
 
-// answerCalls is for a write of the store to this socket.
+// answerCalls records the answers that the store sends to this socket by writing b.
 func (s *socket) answerCalls(b []byte) {
 	w, calls := s.d.w, s.calls
 	for _, answer := range calls.Answered(b) {
@@ -112,7 +119,7 @@ func (s *socket) finish(c *storeCall, answer config.Answer) {
 	c.answered(answer.Reply)
 }
 
-// read is for a read of the client that has returned data.
+// read completes the calls that the store has answered. It is called when a read of the client has returned data.
 func (calls *storeCalls) read() {
 	unread := calls.unread
 	calls.unread = nil
