@@ -10,8 +10,14 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// isArtifact reports whether the edits themselves may have brought about the violation of a smaller run. They may have ended
-// it too early, given it an excuse, kept its servers from healing, or changed a TTL that the code goes on using.
+// A smaller scenario may violate the same invariant for another reason than the original, and its report would then
+// mislead. Say a bug starves a client, in a run with three servers of which one stays down. Shrinking removes one of the
+// two that work. The client still starves, but now it would with any lock, because no quorum is left. This file
+// recognizes such results, so that the shrinker can reject the edit.
+
+// isArtifact reports whether the edits themselves may have caused the violation of a smaller run. They may have ended the
+// run too early, given the violation an excuse, kept the servers from recovering, or changed a TTL that the code goes on
+// using.
 func isArtifact(o, small *outcome.Outcome) bool {
 	if o.Violation == nil {
 		return false

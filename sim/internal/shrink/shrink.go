@@ -20,6 +20,17 @@ import (
 	"driftlock/sim/scenario"
 )
 
+// A random scenario that fails has many parts that don't matter, and they hide the cause. Say it has 5 servers, 3 clients
+// and 4 faults, and two clients hold the lock at once only because c1 is paused for 17.384s. The shrinker tries edits
+// such as these:
+//
+//	remove c3           the run still fails, so the edit stays
+//	remove the pause    the run passes, so the edit is undone
+//	round its length    the run still fails, so the edit stays
+//
+// It repeats all edits until none stays. An edit is also undone if its scenario leaves the test's space, or if its run
+// has over a quarter more events than the shortest so far.
+
 // Smallest returns the smallest scenario that it can find whose run may be reported in place of a failure. Nothing
 // else can be taken away, unless ctx has ended or 20,000 runs were not enough.
 //
