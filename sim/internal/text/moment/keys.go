@@ -17,6 +17,17 @@ import (
 	"driftlock/sim/node"
 )
 
+// A holder is safe only while a majority of servers has its key. This file finds which servers have a lock's key at a
+// moment, and which have lost it although the holder still trusts the lock. At 9.95s of a run with a TTL of 10s, in which
+// the clocks of B and C are 1 % fast, that prints as:
+//
+//	Keys:    A  has "k"  of c1 (owner "0b836fa0")  50ms of its TTL left
+//	Lost:    B  has lost "k" of c1  at 9.90198s: expired
+//	         C  has lost "k" of c1  at 9.90198s: expired
+//
+// The source is the verdict's blocks. A block is the time in which one server keeps rivals out, which is usually the
+// lifetime of a key.
+
 // A Key is a lock key that a server has.
 type Key struct {
 	Server string `json:"server"`
