@@ -9,6 +9,14 @@ import (
 	"driftlock/sim/internal/run/history"
 )
 
+// Two runs with different settings differ in almost every time and owner value, which says little. What a user wants to
+// know is where a client's lock first behaves differently. So this file reduces each call of the lock to its operation,
+// its key and the kind of its error. "replay diff doc-reply-after-12s --set lock.ttl=30s" then finds that the first
+// result of c1 differs:
+//
+//	A: acquire "k": too little validity left
+//	B: acquire "k": ok
+
 // A result is how a call of a client's lock has ended, or that the client has learned of a loss.
 type result struct {
 	text string // without times, servers and owner values
