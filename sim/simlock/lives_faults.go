@@ -12,8 +12,16 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file builds the faults of Lives, and says what a lease still promises under them. Shrinking moves and shortens
-// faults, so the promises follow from the scenario, and not from what was drawn.
+// The property Lives lets several callers race for the lock, and adds a fault at that moment. This file builds those
+// faults. Their times count from raceTime. With a TTL of 10s, for example:
+//
+//	just before  c1 is cut off, or the servers begin to return errors, or c1's next request is lost or delayed
+//	50ms later   c1 crashes, when its call has returned and no successor has asked yet
+//	15s later    a long fault ends, which has cost the holder its lease
+//	20s later    a very late request arrives
+//
+// The file also says what a lease still promises under a fault. For example, a holder that is cut off may lose its lease.
+// Shrinking moves and shortens faults, so those answers are read from the scenario, and not from what was drawn.
 
 // An addFault adds one fault to a scenario.
 type addFault func(*sim.Scenario)
