@@ -177,14 +177,14 @@ func TestPlantedBugs(t *testing.T) {
 				book(p, p.Context())
 			})
 		}, bill, "", do},
-		{"is paused between check and write", func(p *sim.Process) {
+		{"is suspended between check and write", func(p *sim.Process) {
 			plainly(p, func(_ redlock.Locker, token redlock.Token) {
 				if token.Remaining() > time.Second {
 					p.Sleep(100 * time.Millisecond)
 					book(p, p.Context())
 				}
 			})
-		}, fenced, "was paused", do},
+		}, fenced, "slept", do},
 	} {
 		t.Run(bug.name, func(t *testing.T) {
 			t.Parallel()
