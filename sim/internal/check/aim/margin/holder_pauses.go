@@ -8,7 +8,14 @@ import (
 	"driftlock/sim/internal/run/event"
 )
 
-// This file pauses the holder, to push its work against its deadline. Only a pause before a check of the deadline counts.
+// A holder whose work takes 2 s never comes near its deadline of 9 s, so an ordinary run doesn't show when it would stop.
+// This file pauses the holder, to push its work against that deadline. With a pause just after the grant:
+//
+//	20 s   the holder wakes, sees that its lease is over, and doesn't work. So a check of the deadline follows this place
+//	7 s    it works from 7 s to 9 s
+//	8.9 s  it works from 8.9 s, and still stops at 9 s
+//
+// A bisection finds the longest pause after which the holder works. Only a pause before a check of the deadline counts.
 // After a pause of 20 s that follows the last check, any holder works at 20 s, and no code can prevent that.
 
 // pauseHolder tries a pause at each place that may come before a check of the deadline.

@@ -9,7 +9,16 @@ import (
 	"driftlock/sim/internal/outcome/target"
 )
 
-// This file measures the drift margin of a piece of work, with one seed after another. The package comment has the method.
+// One run doesn't settle a margin, because the code may draw its waits, and a renewal may give a shorter lease than the
+// grant. So this file repeats the measurement with one seed after another, and keeps estimates for the grant and for each
+// distinct renewal. For example:
+//
+//	seed 1  after the grant 905 ms, after the renewal 905 ms
+//	seed 2  after the grant 905 ms, after the renewal 870 ms. The grant's margin is confirmed
+//	seed 3  only the renewal is measured, and has 870 ms again. Now that is confirmed too
+//
+// The measurement also ends at the limits below, or when its budget of runs is spent. The package comment describes how
+// one estimate is found.
 
 const (
 	// maxRequests is how many distinct requests during the work are examined. Most renew nothing, which a few trials show.
