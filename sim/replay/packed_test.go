@@ -92,7 +92,7 @@ func TestFailureInFullSimulationReplaysFromItsLog(t *testing.T) {
 func TestDamagedPackedScenario(t *testing.T) {
 	word := exchange.Pack(scenario.Plain(2, 3))
 	begin, end := word[:len(word)/2], word[len(word)/2:]
-	for _, args := range []string{begin, begin + " " + end[1:], begin + "… --test=TestShip", "packed:"} {
+	for _, args := range []string{begin, begin + " x" + end[2:], begin + "… --test=TestShip", "packed:"} {
 		for _, command := range []string{"run ", "diff ", "shrink "} {
 			expect(t, command+args, 2, "the packed scenario is incomplete or damaged")
 		}

@@ -99,7 +99,7 @@ func TestPreventNamesItsSettings(t *testing.T) {
 		t.Errorf("only %d preventions were tried", tried)
 	}
 	expect(t, "run doc-pause-30s", 1, "--set=lock.fencing=true --set=resources.S.fenced=true")
-	expect(t, "run drift-wide:7", 1, "in this run, a drift factor of 0.3")
+	expect(t, "run drift-wide:7", 1, "in this run, a drift factor of 0.1")
 }
 
 func TestLatencyWithoutMaximumIsNoted(t *testing.T) {

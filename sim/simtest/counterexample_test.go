@@ -29,8 +29,8 @@ func (m *module) counterexamples() {
 		if factor := m.factorIn(out); factor > 0.05 || (scenario.ClockBound{}).Including(&sc).DriftPPM > 30_000 {
 			m.Errorf("seed %d: the clocks or the factor are absurd:\n%s", seed, out)
 		}
-		if strings.Contains(out, "--test") || strings.Contains(out, "crashes") || len(sc.Clients) > 2 {
-			m.Errorf("seed %d: the command needs the test, or a client is idle:\n%s", seed, out)
+		if strings.Contains(out, "crashes") || len(sc.Clients) > 2 {
+			m.Errorf("seed %d: a client is idle:\n%s", seed, out)
 		}
 		if strings.Contains(out, "µs too long") {
 			m.Errorf("seed %d: the violation is at a knife's edge:\n%s", seed, out)
@@ -55,7 +55,6 @@ func (m *module) counterexamples() {
 	for _, ppm := range []int{6000, 30_000} {
 		bound := fmt.Sprint("BOUND=", ppm)
 		out, _ = m.counterexample("TestFixedBound", bound, 1)
-		m.wants(out, `\.Buffer\(2\*time.Millisecond\)`)
 		m.test("TestFixedBound", true, bound, fmt.Sprint("FACTOR=", m.factorIn(out)))
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/check/coverage"
 	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/run/config"
+	"driftlock/sim/internal/run/world"
 )
 
 // -timeout leaves the search nothing of its hour.
@@ -38,7 +40,8 @@ func TestSearchGoesOnWhileUndecided(t *testing.T) {
 			p.Resource("ledger").Write(p.Context())
 		}
 	}
-	c := (&Test{SavedFiles: func(*testing.T) []string { return nil }}).newCheck(t, sim.Faulty().Nodes(1, 1).Clients(2, 3), ownKey, nil)
+	lockKeys := world.WithRules(func(c *config.Config) { c.LockKeys = []string{"lock:*"} })
+	c := (&Test{SavedFiles: func(*testing.T) []string { return nil }}).newCheck(t, sim.Faulty().Nodes(1, 1).Clients(2, 3), ownKey, []sim.Option{lockKeys})
 	defer c.Judge.Close()
 	s := c.newSearcher(searchFlags{Shard: job.Whole}, searchStart{Seed: 1})
 	s.budget = search.NewBudget(search.Wish{Count: 5, HasCount: true})

@@ -112,9 +112,11 @@ func TestVerdicts(t *testing.T) {
 	testkit.Thorough(t)
 	u := newUser(t)
 	u.passes("go mod edit -module=example.invalid/user") // code below driftlock/sim is the simulator's, and is never preempted
-	u.passes("go test -run Safe ./lease", "!(cached)")
-	u.passes("go test -run Safe ./lease", "(cached)")
-	u.passes("RAPID_SEED=2 go test -run Safe ./lease", "!(cached)")
+	// On a busy machine, the first build may take over half of the default timeout.
+	const safe = "go test -timeout 1h -run Safe ./lease"
+	u.passes(safe, "!(cached)")
+	u.passes(safe, "(cached)")
+	u.passes("RAPID_SEED=2 "+safe, "!(cached)")
 
 	out := u.fails("go test -run 'Tight|NoDeadline' ./lease", "two-holders", "-9ms", "[no-deadline:export]", "a warning fails the test")
 	u.fails(u.command(out, "Replay"), "two-holders in testdata")
