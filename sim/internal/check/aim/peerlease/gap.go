@@ -44,7 +44,7 @@ func WorstGap(sp space.Space, failed *outcome.Outcome, lease *verdict.Lease, las
 		at:     clock.Duration(last.Renewed + 1),
 	}
 	gapOf := func(x experiment) (clock.Duration, bool) {
-		x.serverSteps = true
+		x.serverSteps, x.needsClocks = true, true
 		sc, ok := x.scenario(sp)
 		if !ok {
 			return 0, false
