@@ -3,180 +3,201 @@ package proprun
 import (
 	"cmp"
 	"reflect"
-	"slices"
 
-	"driftlock/sim"
 	"driftlock/sim/internal/base/drawn"
 	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/check/diagnosis"
 	"driftlock/sim/internal/check/judge"
 	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/space"
 	"driftlock/sim/internal/text/exchange"
-	"driftlock/sim/scenario"
 	"driftlock/sim/simtest/internal/rapidx"
 	"driftlock/sim/simtest/internal/reporting"
 	"driftlock/sim/simtest/internal/testcase"
 )
 
-// When rapid has shrunk a failure, it calls the property once more, and shows the log of that call. Only this final case
-// gets a report:
+// Rapid shrinks a failure by calling the property with simpler and simpler values. Then it calls the property once more,
+// with the simplest values that fail, and shows the log of that call. Only this final case gets a report:
 //
 //	[rapid] draw parcels: 137
 //	c1 failed in the shrunk case …
 //	Cause:   c1 was paused for 10s before its write
 //	Replay:  go tool replay run testdata/driftlock/TestShip.json
 //
-// The case may fail in three ways. Its run fails (reportOf); its run passes, and a later check of the property fails
-// (saveIfOwnCheckFails); or it doesn't fail any more, because the code isn't deterministic (reportIfVanished).
+// The final case can end in three ways:
+//
+//   - The run fails (reportOf).
+//   - The run passes, and then a check of the property's own fails, after Run has returned (watchOwnChecks).
+//   - Nothing fails any more, because the code isn't deterministic (reportIfVanished).
 
-// A finalCase is a call of Run in that case. An input of a fuzz test and a fixed scenario are final too, since nothing
+// A reportMode is what the user wants to have done with the failure of a property.
+type reportMode uint8
+
+const (
+	diagnoseCase reportMode = iota // go test: shrink the failure, explain it, and save it as a new file
+	showFile                       // replay run TestShip.json: print the file's report and trace
+	shrinkFile                     // replay has asked the test to shrink and explain its file
+)
+
+// A finalCase is a call of Run in the final case. An input of a fuzz test and a fixed scenario are final too, since no case
 // follows them.
-type finalCase struct{ *runCall }
+type finalCase struct {
+	call       *runCall // has the arguments of Run, and makes the runs
+	mode       reportMode
+	inProperty bool // simtest.Property calls the property, and not plain rapid
+	isFuzzed   bool // the case is an input of a fuzz test
 
-func (c finalCase) shrinker() caseShrinker {
-	return caseShrinker{wasStuck: c.wasStuck, clocks: c.clocks, unshrunk: c.unshrunk}
+	// shrinking is shared by all calls of Run in the test. Its field kept has the smallest failure of Run so far, and is
+	// nil if nothing was shrunk, or if only a check of the property's own has failed.
+	shrinking *shrinkState
+}
+
+func newFinalCase(call *runCall) finalCase {
+	p := call.property
+	f := finalCase{call: call, inProperty: call.entry == underProperty, isFuzzed: p.isFuzzed, shrinking: &p.shrinking}
+	if call.file != "" && call.invoked.Request.Task == exchange.Shrink {
+		f.mode = shrinkFile
+	} else if call.file != "" {
+		f.mode = showFile
+	}
+	return f
 }
 
 // inSomeCase is the place of a failure that was not shrunk to its end.
 const inSomeCase = "in a case of rapid"
 
-// answer runs the case, and puts its report into the answer.
-func (c finalCase) answer() answer {
-	c.t.Helper()
-	c.rt.Cleanup(c.reportIfVanished)
-	if c.found != nil && c.found.wouldBeStuck(c.nth) {
-		c.prepare()
-		return answer{failure: c.reportOf(c.found.best)}
+// answer runs the scenario, and returns either its verdict or the message with which the case fails.
+func (f finalCase) answer() answer {
+	call, kept := f.call, f.shrinking.kept
+	call.t.Helper()
+	call.rt.Cleanup(f.reportIfVanished)
+	if kept != nil && kept.wouldBeStuck(call.nth) { // another run would hang for ten seconds again
+		call.prepare()
+		return answer{failure: f.reportOf(kept.best)}
 	}
-	ruling := c.run()
+	result := call.run()
+	o := result.Final
 	switch {
-	case !ruling.Final.Failed():
-		c.saveIfOwnCheckFails(ruling.Original)
-		return c.pass(ruling)
-	case c.found != nil && !c.found.isLike(ruling.Final):
-		return answer{failure: "this run has failed in another way: " + ruling.Final.Label()}
-	case c.isFuzzed: // rapid prints the failure of an input twice
-		c.rt.Log(c.reportOf(ruling.Final))
-		return answer{failure: ruling.Final.Label()}
+	case !o.Failed():
+		f.watchOwnChecks(result.Original)
+		return call.pass(result)
+	case kept != nil && !kept.isLike(o):
+		return answer{failure: "this run has failed in another way: " + o.Label()}
+	case f.isFuzzed: // rapid prints the message of an input twice, so the long report goes to the log
+		call.rt.Log(f.reportOf(o))
+		return answer{failure: o.Label()}
 	}
-	return answer{failure: c.reportOf(ruling.Final)}
+	return answer{failure: f.reportOf(o)}
 }
 
-// reportOf returns the report of a run that has failed in the final case.
-func (c finalCase) reportOf(o *outcome.Outcome) string {
-	c.t.Helper()
-	c.reported = true
+// reportOf returns the report of a run that has failed. Finding its cause takes many further runs, the experiments.
+func (f finalCase) reportOf(o *outcome.Outcome) string {
+	call := f.call
+	call.t.Helper()
+	f.shrinking.isReported = true
 	if rapidx.IsFuzzWorker() { // the fuzzer shrinks its input by running it many times, for at most 10 s each
 		return report.Of(o, "in an input of the fuzzer", nil) + "Run the input again for the cause and a saved scenario."
 	}
-	defer c.showProgress()()
-	r := c.reporter
-	hasRunBefore := c.found != nil && reflect.DeepEqual(c.found.best.Scenario, o.Scenario)
-	if r.HasCode && c.owner == nil && c.rt.Failed() && hasRunBefore {
-		// The code calls rt.Fatalf, so each experiment would add a line to the log. The same case has run silently.
-		silent := c.found.call
-		c.guardContext(silent.rt)
-		r = reporting.NewWith(c.invoked, silent.work, c.options, nil)
-		r.Settings, r.Changes = c.settings, c.changes
+	defer call.property.showProgress()()
+	r := call.reporter
+	if f.needsSilentWorkload(o) {
+		silent := f.shrinking.kept.call
+		call.contexts.addCase(silent.rt)
+		r = reporting.NewWith(call.invoked, silent.work, call.options, nil)
+		r.Settings, r.Changes = call.settings, call.changes
 		defer r.Judge.Close()
 	}
-	if r.HasCode || c.owner != nil {
-		r.Draws, r.RapidCase = c.finalDraws()
+	if r.HasCode || f.inProperty { // otherwise the scenario alone repeats the failure
+		r.Draws, r.RapidCase = f.draws()
 	}
-	if c.file != "" && c.invoked.Request.Task == exchange.Shrink {
-		r.Draws, r.RapidCase = rapidx.ParseDraws(c.scenario.RapidDraws), c.scenario.RapidCase
-		return c.shrinker().diagnose(reporting.Incident{Reporter: r}, counterexample{Outcome: o},
-			r.Commands().Replay(o, c.file))
+	switch f.mode {
+	case showFile:
+		return testcase.Replayer{Reporter: r}.FailedText(o, call.file)
+	case shrinkFile: // the result keeps the draws of the file
+		r.Draws, r.RapidCase = rapidx.ParseDraws(call.scenario.RapidDraws), call.scenario.RapidCase
+		return f.shrinker().diagnose(reporting.Incident{Reporter: r}, counterexample{Outcome: o},
+			r.Commands().Replay(o, call.file))
 	}
-	if c.file != "" {
-		return testcase.Replayer{Reporter: r}.FailedText(o, c.file)
-	}
-	r.SeedRow = c.commands().seedRow()
-	in := reporting.Incident{Reporter: r, Notes: c.propertyHint(), Written: c.writtenScenarioOf(o.Scenario)}
-	return c.shrinker().diagnose(in, counterexample{Outcome: o, origin: c.origin, keepsSpace: c.owner != nil},
-		c.commands().again())
+	r.SeedRow = call.commands().seedRow()
+	written := writtenScenario(call.scenario, call.origin, o.Scenario)
+	in := reporting.Incident{Reporter: r, Notes: f.propertyHint(), Written: written}
+	return f.shrinker().diagnose(in, counterexample{Outcome: o, origin: call.origin, keepsSpace: f.inProperty},
+		call.commands().again())
 }
 
-// finalDraws returns what the saved failure of the final case needs to repeat its draws. Only Property knows their values.
-func (c finalCase) finalDraws() (rapidx.Draws, *drawn.Case) {
-	if c.owner != nil && c.invoked.File == "" && c.owner.record != nil {
-		return c.owner.record.forFile()
+// needsSilentWorkload reports whether the experiments should use the workload of the kept failure. Under rapid.Check,
+// a workload that calls rt.Fatalf would add a line to the final case's log in each experiment. The kept failure has the
+// same workload with an earlier rt, whose log rapid discards.
+func (f finalCase) needsSilentWorkload(o *outcome.Outcome) bool {
+	isSameScenario := f.shrinking.kept != nil && reflect.DeepEqual(f.shrinking.kept.best.Scenario, o.Scenario)
+	return f.call.reporter.HasCode && !f.inProperty && f.call.rt.Failed() && isSameScenario
+}
+
+// reportIfVanished reports the kept failure, if the final case has ended without showing it.
+func (f finalCase) reportIfVanished() {
+	if kept := f.shrinking.kept; kept != nil && !f.shrinking.isReported {
+		f.shrinking.isReported = true
+		f.call.rt.Log(report.Of(kept.best, inSomeCase, nil) + diagnosis.NotRepeatable(kept.best, 0))
 	}
-	return c.cases.DrawsOf(c.rt), nil
 }
 
-// propertyHint returns a row for the report of a failure under rapid.Check, and otherwise "".
-func (c finalCase) propertyHint() string {
-	return prose.If(c.entry == underRapid && !c.isFuzzed,
-		"Note:    with simtest.Property, a saved failure is a regression test\n")
-}
-
-// reportIfVanished reports the failure that the property keeps, if the final case has ended without showing it.
-func (c finalCase) reportIfVanished() {
-	if c.found == nil || c.reported {
+// watchOwnChecks is called after a run that has passed. If no run has failed while rapid was shrinking, then a check of
+// the property's own is about to fail. A cleanup reports that when the case has ended.
+func (f finalCase) watchOwnChecks(passed *outcome.Outcome) {
+	call := f.call
+	call.t.Helper()
+	if f.shrinking.kept != nil || rapidx.IsFuzzWorker() {
 		return
 	}
-	c.reported = true
-	c.rt.Log(report.Of(c.found.best, inSomeCase, nil) + diagnosis.NotRepeatable(c.found.best, 0))
-}
-
-// saveIfOwnCheckFails saves and draws a run that has passed, if the property then fails by a check of its own.
-func (c finalCase) saveIfOwnCheckFails(passed *outcome.Outcome) {
-	c.t.Helper()
-	if c.found != nil || rapidx.IsFuzzWorker() {
-		return
-	}
-	hint := cmp.Or(c.replayer().RerunsHint(), c.propertyHint())
-	c.rt.Cleanup(func() {
-		c.t.Helper()
-		isPassedInput := c.isFuzzed && !c.rt.Failed()
-		if c.reported || isPassedInput {
-			return
+	hint := cmp.Or(call.replayer().RerunsHint(), f.propertyHint())
+	call.rt.Cleanup(func() {
+		call.t.Helper()
+		isPassedInput := f.isFuzzed && !call.rt.Failed() // unlike a shrunk case, an input need not fail
+		if !f.shrinking.isReported && !isPassedInput {
+			call.rt.Log(f.reportOwnCheck(passed, hint))
 		}
-		c.reported = true
-		if o := c.repeatOwnCheck(); o != nil {
-			c.rt.Log(c.reportOf(o))
-			return
-		}
-		r := c.reporter
-		if c.file != "" {
-			c.rt.Log(r.Answerer().Answer(passed, nil, c.file,
-				r.Views().Trace(passed)+hint+r.Footer().OfFile(passed, c.file, nil)))
-			return
-		}
-		r.Draws, r.RapidCase = c.finalDraws()
-		r.SeedRow = c.commands().seedRow()
-		_, footer := r.Saver().Save(c.unshrunk, passed, nil, c.commands().again())
-		c.rt.Log("the property failed by a check of its own, which would be explained if it called p.Fatalf\n\n" + hint +
-			footer)
 	})
 }
 
-// repeatOwnCheck returns a rerun in which the property's own check fails again, so that the failure can be shrunk and
-// explained. It returns nil unless the property sees the scenario of each rerun, because the check may compare with that.
-func (c finalCase) repeatOwnCheck() *outcome.Outcome {
-	c.t.Helper()
-	if c.file != "" || c.unchangedSpace() == nil {
-		return nil
+// reportOwnCheck returns the report of a check of the property's own, which has failed after a run that has passed.
+//
+// If a rerun fails that check too, the failure can be shrunk and explained. But the check may compare with the scenario,
+// so this needs a property that draws its scenario from a space, and thus gets to see that of each rerun.
+func (f finalCase) reportOwnCheck(passed *outcome.Outcome, hint string) string {
+	call := f.call
+	call.t.Helper()
+	f.shrinking.isReported = true
+	if f.mode == diagnoseCase && call.unchangedSpace() != nil {
+		if rerun := call.judge().Try(call.scenario, judge.How{}); testcase.IsOwnCheck(rerun) {
+			return f.reportOf(rerun)
+		}
 	}
-	if o := c.judge().Try(c.scenario, judge.How{}); testcase.IsOwnCheck(o) {
-		return o
+	r := call.reporter
+	if f.mode != diagnoseCase {
+		text := r.Views().Trace(passed) + hint + r.Footer().OfFile(passed, call.file, nil)
+		return r.Answerer().Answer(passed, nil, call.file, text)
 	}
-	return nil
+	r.Draws, r.RapidCase = f.draws()
+	r.SeedRow = call.commands().seedRow()
+	_, footer := r.Saver().Save(f.shrinking.unshrunk, passed, nil, call.commands().again())
+	return "the property failed by a check of its own, which would be explained if it called p.Fatalf\n\n" + hint + footer
 }
 
-// writtenScenarioOf returns nil for a scenario that the test has not touched.
-func (c finalCase) writtenScenarioOf(failed sim.Scenario) *reporting.WrittenScenario {
-	var drawn sim.Scenario
-	if c.origin != nil {
-		drawn = c.origin.drawn
+// draws returns the random numbers with which a saved failure repeats the case, and the values that were drawn from them.
+// Only Property records the values. Otherwise the numbers come from the file in which rapid has saved the failure.
+func (f finalCase) draws() (rapidx.Draws, *drawn.Case) {
+	if f.inProperty && f.call.invoked.File == "" && f.call.owner.record != nil {
+		return f.call.owner.record.forFile()
 	}
-	isWritten := space.IsByHand(&c.scenario) || c.origin != nil && !reflect.DeepEqual(drawn, c.origin.given)
-	if !isWritten {
-		return nil
-	}
-	isDrawn := func(f scenario.Fault) bool { return slices.Contains(drawn.Faults, f) }
-	return &reporting.WrittenScenario{Scenario: failed, Faults: slices.DeleteFunc(slices.Clone(c.scenario.Faults), isDrawn)}
+	return f.call.property.cases.DrawsOf(f.call.rt), nil
+}
+
+func (f finalCase) shrinker() caseShrinker {
+	return caseShrinker{wasStuck: f.shrinking.wasStuck, clocks: f.shrinking.clocks, unshrunk: f.shrinking.unshrunk}
+}
+
+// propertyHint returns a row for the report of a failure under rapid.Check, and otherwise "".
+func (f finalCase) propertyHint() string {
+	return prose.If(f.call.entry == underRapid && !f.isFuzzed,
+		"Note:    with simtest.Property, a saved failure is a regression test\n")
 }

@@ -9,6 +9,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/space"
 	"driftlock/sim/scenario"
+	"driftlock/sim/simtest/internal/reporting"
 )
 
 // Run gets only a scenario. But to draw it again with another TTL, it needs the choices from which Scenarios has made it.
@@ -102,4 +103,19 @@ func (l *generatedLog) withStrictPauses(sc sim.Scenario) sim.Scenario {
 		return slices.ContainsFunc(drawn.Faults, isSame) || l.hasFault(f)
 	}
 	return space.WithStrictPauses(sc.Clone(), isDrawn, drawn.Aimed)
+}
+
+// writtenScenario returns the scenario of a failed run, with the faults that the test has written by hand into the scenario
+// that it has given to Run. It returns nil if the test has neither built nor edited that. The origin may be nil.
+func writtenScenario(given sim.Scenario, from *origin, failed sim.Scenario) *reporting.WrittenScenario {
+	var drawn sim.Scenario
+	if from != nil {
+		drawn = from.drawn
+	}
+	isWritten := space.IsByHand(&given) || from != nil && !reflect.DeepEqual(drawn, from.given)
+	if !isWritten {
+		return nil
+	}
+	isDrawn := func(f scenario.Fault) bool { return slices.Contains(drawn.Faults, f) }
+	return &reporting.WrittenScenario{Scenario: failed, Faults: slices.DeleteFunc(slices.Clone(given.Faults), isDrawn)}
 }
