@@ -10,7 +10,6 @@ import (
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
-	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/scenario"
 )
 
@@ -19,65 +18,50 @@ import (
 // Sections returns the critical sections of a run, whether or not their lock is known.
 func Sections(v *Verdict) []Lease { return v.sections }
 
+// A sectionLog follows the critical sections of one history.
+type sectionLog struct {
+	input                         // has the history (h), its scenario (sc), and the machines (clients, nodes)
+	verdict *Verdict              // gets the sections
+	index   map[event.Section]int // into Verdict.sections
+}
+
 // enter begins a section. Unless its code leaves it, it lasts until its machine crashes or the run ends.
-func (c *Checker) enter(e *history.Event) {
-	end := c.clients[e.Client].FirstCrash(e.At, c.h.End)
-	if c.sectionIndex == nil {
-		c.sectionIndex = map[event.Section]int{}
+func (log *sectionLog) enter(e *history.Event) {
+	end := log.clients[e.Client].FirstCrash(e.At, log.h.End)
+	if log.index == nil {
+		log.index = map[event.Section]int{}
 	}
-	c.sectionIndex[event.SectionOf(e)] = len(c.sections)
-	c.sections = append(c.sections, Lease{
-		Client: c.client(e), Key: c.h.Text(e.Key), Owner: fmt.Sprint("section ", len(c.sections)+1),
+	log.index[event.SectionOf(e)] = len(log.verdict.sections)
+	log.verdict.sections = append(log.verdict.sections, Lease{
+		Client: log.client(e), Key: log.h.Text(e.Key), Owner: fmt.Sprint("section ", len(log.verdict.sections)+1),
 		Granted: e.At, TrustEnds: end, ExclusionEnds: end, Deadline: scenario.Never,
 		grant: *e, dropped: scenario.Never, inferred: true,
 	})
 }
 
 // leave ends a section.
-func (c *Checker) leave(e *history.Event) {
-	i, isKnown := c.sectionIndex[event.SectionOf(e)]
-	if isKnown && e.At <= c.sections[i].TrustEnds {
-		s := &c.sections[i]
+func (log *sectionLog) leave(e *history.Event) {
+	i, isKnown := log.index[event.SectionOf(e)]
+	if isKnown && e.At <= log.verdict.sections[i].TrustEnds {
+		s := &log.verdict.sections[i]
 		s.TrustEnds, s.ExclusionEnds, s.dropped, s.Released = e.At, e.At, e.At, true
 	}
 }
 
 // endSections ends those of a program that has been shut down.
-func (c *Checker) endSections(e *history.Event) {
-	for i := 0; c.exits(e) && i < len(c.sections); i++ {
-		if s := &c.sections[i]; s.grant.Client == e.Client && e.At < s.TrustEnds {
+func (log *sectionLog) endSections(e *history.Event) {
+	for i := 0; log.exits(e) && i < len(log.verdict.sections); i++ {
+		if s := &log.verdict.sections[i]; s.grant.Client == e.Client && e.At < s.TrustEnds {
 			s.TrustEnds, s.ExclusionEnds = e.At, e.At
 		}
 	}
 }
 
-// longestTTL returns the longest TTL that the lock of a section may have. If it was entered without a known lock, a key
-// that outlives half of the time of faults is none, because that time is drawn to fit those.
-func (c *Checker) longestTTL(s *Lease) int64 {
-	var known int64
-	for i := range c.Blocks {
-		b := &c.Blocks[i]
-		if b.From <= s.Granted && s.Granted < b.To && c.origin(b).Client == s.grant.Client && c.isLock(b.set.Key) {
-			known = max(known, b.longest)
-		}
-	}
-	if known > 0 {
-		return known
-	}
-	longest := int64(c.sc.Lock.TTL)
-	for _, ttl := range c.TTLs {
-		if int64(ttl) <= rules.CalmFrom(c.sc)/2 {
-			longest = max(longest, int64(ttl))
-		}
-	}
-	return longest
-}
-
 // overlapBegins returns the first instant at which two sections overlap without an excuse. That is when the second
 // begins, or when an excuse ends.
-func (c *Checker) overlapBegins(early, late *Lease) (at int64, found bool) {
+func overlapBegins(c *Checker, early, late *Lease) (at int64, found bool) {
 	both, instants := [2]*Lease{early, late}, []int64{late.Granted}
-	for _, pause := range c.pauses(both) {
+	for _, pause := range c.pauses.times(both) {
 		if late.Granted < pause.To && pause.To < min(early.TrustEnds, late.TrustEnds) {
 			instants = append(instants, pause.To)
 		}
@@ -92,24 +76,24 @@ func (c *Checker) overlapBegins(early, late *Lease) (at int64, found bool) {
 
 // overlappingSections finds code that was in a section while more code was in it than its limit allows.
 func overlappingSections(c *Checker) {
-	pools := c.pools()
+	pools := newPools(c.h, c.sections)
 	for i := range c.sections {
 		late := &c.sections[i]
 		open := pools[late.Key].enter(late)
 		var excused event.ExcusedOverlaps // an entry counts once, however many are inside
 		for _, early := range open {
-			at, found := c.overlapBegins(early, late)
-			crowd := c.crowdAt(max(at, late.Granted), early, late, open)
+			at, found := overlapBegins(c, early, late)
+			crowd := crowdAt(c, max(at, late.Granted), early, late, open)
 			if len(crowd.sections) <= crowd.limit {
 				continue
 			}
 			if found {
-				c.Violations = append(c.Violations, c.overlap(crowd, at))
+				c.Violations = append(c.Violations, crowdViolation(c, crowd, at))
 				break
 			}
 			if late.Granted < int64(c.sc.Until) { // before the end of the run, only a pause is an excuse
 				excused.Paused = 1
-				c.noteLateWork(crowd)
+				noteLateWork(c, crowd)
 			} else {
 				excused.AfterEnd = 1
 			}
@@ -132,7 +116,7 @@ func (cr *crowd) add(s *Lease, limit int) {
 
 // crowdAt returns two sections, and those others that are open at an instant without the excuse of a pause. It stops
 // as soon as they are too many.
-func (c *Checker) crowdAt(at int64, early, late *Lease, open []*Lease) crowd {
+func crowdAt(c *Checker, at int64, early, late *Lease, open []*Lease) crowd {
 	cr := crowd{limit: math.MaxInt}
 	cr.add(early, event.SectionLimit(c.h, &early.grant))
 	cr.add(late, event.SectionLimit(c.h, &late.grant))
@@ -148,8 +132,8 @@ func (c *Checker) crowdAt(at int64, early, late *Lease, open []*Lease) crowd {
 	return cr
 }
 
-// overlap returns the violation of a crowd that is too large, without an excuse from some instant on.
-func (c *Checker) overlap(cr crowd, at int64) Violation {
+// crowdViolation returns the violation of a crowd that is too large, without an excuse from some instant on.
+func crowdViolation(c *Checker, cr crowd, at int64) Violation {
 	late := cr.sections[1]
 	others := slices.Delete(slices.Clone(cr.sections), 1, 2)
 	early := slices.MinFunc(others, func(a, b *Lease) int { return cmp.Compare(a.TrustEnds, b.TrustEnds) }) // its end makes room

@@ -40,12 +40,12 @@ func (v Verdict) DriftMargin() (least time.Duration, ok bool) {
 }
 
 // expiry returns the field Expires of a lease whose ExclusionEnds is set.
-func (c *Checker) expiry(l *Lease) int64 {
+func expiry(x *exclusion, l *Lease) int64 {
 	if l.mustBlock == 0 || arith.IsEndless(l.Deadline) {
 		return 0
 	}
 	ends := make([]int64, 0, 16) // by server or voter: when it would have ceased to keep others out
-	c.visitKeys(l, func(b *Block) {
+	x.visitKeys(l, func(b *Block) {
 		if b.To < l.Granted || b.From > l.ExclusionEnds { // a client may use one owner value for many leases
 			return
 		}
@@ -54,7 +54,7 @@ func (c *Checker) expiry(l *Lease) int64 {
 		}
 		ends[b.Node] = max(ends[b.Node], b.To)
 		if b.Ends == Freed {
-			ends[b.Node] = max(ends[b.Node], b.lapse)
+			ends[b.Node] = max(ends[b.Node], b.expiresAt)
 		}
 	})
 	expires := l.ExclusionEnds

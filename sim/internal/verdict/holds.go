@@ -14,27 +14,27 @@ import (
 
 // noteOverstated notes a deadline that the keys would not reach as they are now. Say a holder states a deadline of 10 s, and
 // its keys expire at 9.9 s. A renewal at 3 s lets the run pass, but without that renewal the lock is trusted too long.
-func (c *Checker) noteOverstated(grant *history.Event) {
-	if c.hasLocker {
+func noteOverstated(c *Checker, grant *history.Event) {
+	if c.attempts.hasLocker {
 		return
 	}
-	l := c.leaseOf(grant)
+	l := c.leases.newestOf(grant)
 	if arith.IsEndless(l.Deadline) {
 		return
 	}
-	expires := c.excluded(l)
+	expires := c.exclusion.end(l)
 	excess := time.Duration(l.Deadline - expires)
 	isLargest := grant.At < expires && excess > c.unchecked.Excess
-	if isLargest && !c.upsetsLease(l) {
+	if isLargest && !upsetsLease(c.sc, l) {
 		c.unchecked.OverstatedKey, c.unchecked.Excess = l.Key, excess
 	}
 }
 
 // upsetsLease reports whether a fault before a lease's deadline may have removed its keys, or made a clock jump or stop.
 // No drift factor covers that.
-func (c *Checker) upsetsLease(l *Lease) bool {
-	return slices.ContainsFunc(c.sc.Faults, func(f scenario.Fault) bool {
-		isOnServer := slices.ContainsFunc(c.sc.Nodes, func(n scenario.Node) bool { return n.Name == f.On })
+func upsetsLease(sc *scenario.Scenario, l *Lease) bool {
+	return slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool {
+		isOnServer := slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Name == f.On })
 		changesKeys := isOnServer && fault.Of(f.Kind).Has(fault.ChangesKeys)
 		breaksClock := f.Kind != fault.Rate && fault.Of(f.Kind).Has(fault.ChangesClocks)
 		isInvolved := int64(f.At) <= l.Deadline && (isOnServer || f.On == l.Client)
@@ -43,16 +43,16 @@ func (c *Checker) upsetsLease(l *Lease) bool {
 }
 
 // noteUnseenKey notes a key whose leases could be compared only with each other.
-func (c *Checker) noteUnseenKey() {
-	if c.hasLocker {
+func noteUnseenKey(c *Checker) {
+	if c.attempts.hasLocker {
 		return
 	}
 	isSeen := map[string]bool{}
-	for i := range c.Leases {
-		l := &c.Leases[i]
-		isSeen[l.Key] = isSeen[l.Key] || c.areKeysKnown(l)
+	for i := range c.leases.reported {
+		l := &c.leases.reported[i]
+		isSeen[l.Key] = isSeen[l.Key] || c.exclusion.areKeysKnown(l)
 	}
-	if i := slices.IndexFunc(c.Leases, func(l Lease) bool { return !isSeen[l.Key] }); i >= 0 {
-		c.unchecked.UnseenKey = c.Leases[i].Key
+	if i := slices.IndexFunc(c.leases.reported, func(l Lease) bool { return !isSeen[l.Key] }); i >= 0 {
+		c.unchecked.UnseenKey = c.leases.reported[i].Key
 	}
 }

@@ -8,12 +8,12 @@ import (
 )
 
 // This file applies each command that a server has executed to the lifetimes of its keys, and counts it for the attempt that
-// has sent it. A SET NX that succeeds begins a Block, and is a grant for its attempt. One that finds another's key only tells
-// the attempt that the lock is held.
+// has sent it. A SET NX that succeeds begins a Block, and is a grant for its attempt. One that finds another's key only
+// shows the attempt that the lock is held.
 
 // execute notes what a server has done with a key.
 func (c *Checker) execute(e *history.Event) {
-	attempt := c.attemptOf(e.Owner)
+	attempt := c.attempts.newestOf(e.Owner)
 	if e.Status != redlock.Done {
 		isTaken := e.Status == redlock.Gone || e.Status == redlock.Others
 		if lockop.Acquires(e.Op) && isTaken {
@@ -82,4 +82,9 @@ func (k keyCommand) sharesValue() bool {
 		}
 	}
 	return false
+}
+
+// sentBefore reports whether the request of one event has a lower number than that of another.
+func sentBefore(a, b *history.Event) bool {
+	return event.MessageOf(a).Number < event.MessageOf(b).Number
 }

@@ -16,29 +16,29 @@ func (m *machines) isLong(ttl int64) bool { return ttl/longKeyFactor >= int64(m.
 
 // noteLongKey notes the first named key with such a TTL under which its client does marked work. A key that gets that TTL
 // only after the work is no mistake: it has become the mark of a finished job.
-func (c *Checker) noteLongKey() {
+func noteLongKey(c *Checker) {
 	for i := range c.Blocks {
 		b := &c.Blocks[i]
-		if !c.isLong(b.longest) || !c.isNamed(b.set.Key) {
+		if !c.isLong(b.longestTTL) || !c.lockKeys.isNamed(b.set.Key) {
 			continue
 		}
-		holder, until := c.origin(b).Client, min(b.To, c.nextNamedKey(i))
+		holder, until := c.keyLog.origin(b).Client, min(b.To, nextNamedKey(c, i))
 		isUnder := func(e *history.Event) bool { return e.Client == holder && b.From <= e.At && e.At < until }
 		hasSection := slices.ContainsFunc(c.sections, func(s Lease) bool { return isUnder(&s.grant) && b.longFrom < s.TrustEnds })
 		hasWrite := slices.ContainsFunc(c.writes, func(w write) bool { return isUnder(w.Event) && b.longFrom < w.At })
 		if hasSection || hasWrite {
-			c.unchecked.LongKey = event.LongKey{Name: b.Key, TTL: time.Duration(b.longest)}
+			c.unchecked.LongKey = event.LongKey{Name: b.Key, TTL: time.Duration(b.longestTTL)}
 			return
 		}
 	}
 }
 
-// nextNamedKey returns when the client of the nth block next sets another named key, or Never. Its later work rests on that key.
-func (c *Checker) nextNamedKey(n int) int64 {
-	b := &c.Blocks[n]
+// nextNamedKey returns when the client of the nth key next sets another named key, or Never. Its later work rests on that key.
+func nextNamedKey(c *Checker, n int) int64 {
+	b, client := &c.Blocks[n], c.keyLog.origin(&c.Blocks[n]).Client
 	for i := n + 1; i < len(c.Blocks); i++ {
 		next := &c.Blocks[i]
-		if next.Key != b.Key && c.origin(next).Client == c.origin(b).Client && c.isNamed(next.set.Key) {
+		if next.Key != b.Key && c.keyLog.origin(next).Client == client && c.lockKeys.isNamed(next.set.Key) {
 			return next.From
 		}
 	}

@@ -57,7 +57,7 @@ func (r recovery) checkEndlessLocks() {
 	abandoned := map[history.Text]int{} // by key: on how many servers
 	for i := range c.Blocks {
 		key := &c.Blocks[i]
-		set := c.origin(key)
+		set := c.keyLog.origin(key)
 		if !r.isAbandoned(key, set) {
 			continue
 		}
@@ -79,10 +79,10 @@ func (r recovery) checkEndlessLocks() {
 // isAbandoned reports whether a key is a lock that never expires, and whose holder is gone. Set is the command that made it.
 func (r recovery) isAbandoned(key *Block, set *history.Event) bool {
 	existsAtEnd := key.From <= r.end && r.end < key.To
-	if !existsAtEnd || key.when < lockop.Forever {
+	if !existsAtEnd || key.expiryMillis < lockop.Forever {
 		return false
 	}
-	isSetAsLock := set.Client >= 0 && set.Op != lockop.OpChange && r.checker.isLock(set.Key)
+	isSetAsLock := set.Client >= 0 && set.Op != lockop.OpChange && r.checker.lockKeys.isLock(set.Key)
 	return isSetAsLock && r.isGone(set)
 }
 

@@ -17,7 +17,7 @@ func overrun(c *Checker) {
 		if !leaves && !event.IsUnfencedWrite(e) {
 			continue
 		}
-		if l := c.expiredLease(e); l != nil {
+		if l := expiredLease(c, e); l != nil {
 			late := time.Duration(e.At - l.ExclusionEnds)
 			v := Violation{Invariant: scenario.TrustedTooLong, At: e.At, Key: l.Key, Lease: l, Margin: -late, Call: c.callOf(e)}
 			c.report(v, int64(late), "%s still worked at %v, %v after its key %q had expired", l.Client, e.At, late, l.Key)
@@ -27,7 +27,7 @@ func overrun(c *Checker) {
 }
 
 // expiredLease returns the last lease of an event's client, if it has run out and the client has no other.
-func (c *Checker) expiredLease(e *history.Event) (last *Lease) {
+func expiredLease(c *Checker, e *history.Event) (last *Lease) {
 	for i := range c.Leases {
 		switch l := &c.Leases[i]; {
 		case l.Client != c.client(e) || l.Granted > e.At:

@@ -24,17 +24,16 @@ type clockLag struct {
 }
 
 // deadlineOf returns the true time at which the token of a grant or an extension ends. On a foreign clock, that may be
-// later than the event says.
-func (c *Checker) deadlineOf(l *Lease, grant *history.Event) int64 {
-	stated := c.clock(int(grant.Client)).Reach(l.Granted, event.Deadline(grant))
-	notes := c.h.Tokens()
+// later than the event says. The last parameter is what is known about the lease's owner value.
+func deadlineOf(in *input, l *Lease, grant *history.Event, of *owner) int64 {
+	stated := in.clock(int(grant.Client)).Reach(l.Granted, event.Deadline(grant))
+	notes := in.h.Tokens()
 	if !notes.Clocks[l.Owner].IsForeign {
 		return stated
 	}
 	seen := notes.ValidUntil[history.TokenHolder{Owner: l.Owner, Client: int(grant.Client)}]
 	l.lag.overdue = max(0, seen-stated)
 
-	of := &c.owners[grant.Owner]
 	if request := of.request; request != nil {
 		outlastsTTL := event.Deadline(grant)-request.Local > int64(event.TTL(grant))
 		if l.lag.overdue > 0 || outlastsTTL {
@@ -46,10 +45,10 @@ func (c *Checker) deadlineOf(l *Lease, grant *history.Event) int64 {
 }
 
 // noteOwnClocks notes the leases whose lock has a clock of its own.
-func (c *Checker) noteOwnClocks() {
+func noteOwnClocks(c *Checker) {
 	clocks := c.h.Tokens().Clocks
-	for i := range c.Leases {
-		l := &c.Leases[i]
+	for i := range c.leases.reported {
+		l := &c.leases.reported[i]
 		own, hasOwn := clocks[l.Owner]
 		if !hasOwn {
 			continue
@@ -60,7 +59,7 @@ func (c *Checker) noteOwnClocks() {
 		c.ownClocks.Drift = c.ownClocks.Drift || own.Stretch != 0
 		if l.Margin() < 0 && c.ownClocks.Overrun.Client == "" {
 			c.ownClocks.Overrun = event.Overrun{
-				Client: l.Client, Clock: own, IsDueToClock: c.isDueToSlowClock(l), Overdue: time.Duration(l.lag.overdue),
+				Client: l.Client, Clock: own, IsDueToClock: l.isDueToSlowClock(c.h), Overdue: time.Duration(l.lag.overdue),
 			}
 		}
 	}
@@ -68,9 +67,9 @@ func (c *Checker) noteOwnClocks() {
 
 // isDueToSlowClock reports whether a lease has outlasted its keys by no more than a slow clock of its lock has added to
 // it. That is a violation, but no bug of the lock.
-func (c *Checker) isDueToSlowClock(l *Lease) bool {
+func (l *Lease) isDueToSlowClock(h *history.History) bool {
 	excess := -l.Margin()
-	added := c.h.Tokens().Clocks[l.Owner].Stretch + time.Duration(l.lag.overdue+l.lag.inRequest)
+	added := h.Tokens().Clocks[l.Owner].Stretch + time.Duration(l.lag.overdue+l.lag.inRequest)
 	return 0 < excess && excess <= added
 }
 

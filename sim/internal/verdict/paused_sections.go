@@ -19,22 +19,53 @@ import (
 //	15s  c1 goes on
 //	25s  one TTL later the excuse ends, because c1 must have noticed by now
 
-// pauses returns, in order, the times in which two sections may overlap because one of their machines has been paused.
-func (c *Checker) pauses(sections [2]*Lease) (times node.Intervals) {
+// pauseExcuses calculates those times.
+type pauseExcuses struct {
+	input              // has the history (h), its scenario (sc), and the machines (clients, nodes)
+	verdict  *Verdict  // has the keys' lifetimes and TTLs
+	keyLog   *keyLog   // knows who has set a key
+	lockKeys *lockKeys // knows which keys are locks
+}
+
+// times returns, in order, the times in which two sections may overlap because one of their machines has been paused.
+func (x *pauseExcuses) times(sections [2]*Lease) (times node.Intervals) {
 	for _, s := range sections {
-		for _, pause := range c.clients[s.grant.Client].Paused {
-			if !(sectionPause{c.sc, s, pause}).excuses() {
+		for _, pause := range x.clients[s.grant.Client].Paused {
+			if !(sectionPause{x.sc, s, pause}).excuses() {
 				continue
 			}
 			excused := pause
 			if pause.To != scenario.Never {
-				excused.To += c.longestTTL(s)
+				excused.To += x.longestTTL(s)
 			}
 			times = append(times, excused)
 		}
 	}
 	slices.SortFunc(times, func(a, b node.Interval) int { return cmp.Compare(a.From, b.From) })
 	return times
+}
+
+// longestTTL returns the longest TTL that the lock of a section may have. If it was entered without a known lock, a key
+// that outlives half of the time of faults is none, because that time is drawn to fit those.
+func (x *pauseExcuses) longestTTL(s *Lease) int64 {
+	var known int64
+	for i := range x.verdict.Blocks {
+		b := &x.verdict.Blocks[i]
+		existsAtEntry := b.From <= s.Granted && s.Granted < b.To
+		if existsAtEntry && x.keyLog.origin(b).Client == s.grant.Client && x.lockKeys.isLock(b.set.Key) {
+			known = max(known, b.longestTTL)
+		}
+	}
+	if known > 0 {
+		return known
+	}
+	longest := int64(x.sc.Lock.TTL)
+	for _, ttl := range x.verdict.TTLs {
+		if int64(ttl) <= rules.CalmFrom(x.sc)/2 {
+			longest = max(longest, int64(ttl))
+		}
+	}
+	return longest
 }
 
 // A sectionPause is a time in which the machine of a section's client doesn't run.

@@ -40,7 +40,7 @@ func protects(c *Checker, w *write, asks clientAsks) history.Text {
 	own := func(a *history.Event) bool {
 		return !asks.hasOwn || event.ProcessOf(a) == event.ProcessOf(w.Event) // or it works under the locks of its client
 	}
-	has := func(a *history.Event) bool { return c.leaseDuring(w.Event, a.Key) != nil }
+	has := func(a *history.Event) bool { return c.index.leaseDuring(w.Event, a.Key) != nil }
 	lost := func(a *history.Event) bool { // and not released before the write, which takes a while
 		l := latest(c, w, a.Key)
 		return l != nil && l.dropped >= w.At
@@ -65,7 +65,7 @@ func protects(c *Checker, w *write, asks clientAsks) history.Text {
 
 // latest returns the last lease on a key that the writing client had got, or nil.
 func latest(c *Checker, w *write, key history.Text) *Lease {
-	for _, l := range slices.Backward(c.leasesUntil(w.Event, key)) {
+	for _, l := range slices.Backward(c.index.leasesUntil(w.Event, key)) {
 		if l.inferred || l.position < w.leases { // a grant may follow the write within one instant
 			return l.Lease
 		}

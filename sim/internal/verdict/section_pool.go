@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/run/history"
 )
 
 // A pool counts the open sections of one name. Thousands may be open at once, so they are compared with each other only when
@@ -16,19 +17,19 @@ type pool struct {
 	entered []*Lease // has those, and some that have ended
 }
 
-// pools returns an empty pool for each name.
-func (c *Checker) pools() map[string]*pool {
-	if len(c.sections) == 0 {
+// newPools returns an empty pool for each name.
+func newPools(h *history.History, sections []Lease) map[string]*pool {
+	if len(sections) == 0 {
 		return nil
 	}
 	pools := map[string]*pool{}
-	for i := range c.sections {
-		s := &c.sections[i]
+	for i := range sections {
+		s := &sections[i]
 		if pools[s.Key] == nil {
 			pools[s.Key] = &pool{limit: math.MaxInt}
 		}
 		p := pools[s.Key]
-		p.limit = min(p.limit, event.SectionLimit(c.h, &s.grant))
+		p.limit = min(p.limit, event.SectionLimit(h, &s.grant))
 		if takesTime(s) {
 			p.ends = append(p.ends, s.TrustEnds)
 		}

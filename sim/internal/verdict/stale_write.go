@@ -19,20 +19,21 @@ import (
 
 // later reports whether the lock of l is later than that of o.
 func later(c *Checker, l, o *Lease) bool {
-	return c.Leases[o.lock].Granted <= c.Leases[l.lock].begun && o.lock < l.lock
+	return c.leases.reported[o.lock].Granted <= c.leases.reported[l.lock].begun && o.lock < l.lock
 }
 
 func staleWrite(c *Checker) {
-	for i := range c.Leases {
-		l := &c.Leases[i]
+	leases := c.leases.reported
+	for i := range leases {
+		l := &leases[i]
 		use := &c.keys[l.grant.Key]
 		if l.fence <= 0 || l.fence > use.fence { // no earlier lease can have a token that is as high
 			use.fence = max(use.fence, l.fence)
 			continue
 		}
 		highest := int64(0) // the number that it should be above
-		for j := range c.Leases[:i] {
-			if o := &c.Leases[j]; o.grant.Key == l.grant.Key && (o.fence == l.fence || o.fence > l.fence && later(c, l, o)) {
+		for j := range leases[:i] {
+			if o := &leases[j]; o.grant.Key == l.grant.Key && (o.fence == l.fence || o.fence > l.fence && later(c, l, o)) {
 				highest = max(highest, o.fence)
 			}
 		}
@@ -107,7 +108,7 @@ func overtaken(c *Checker, w, earlier *write) (stale, newer *Lease) {
 // process, and those that were held with it.
 func leasesOfWriter(c *Checker, stored *history.Event) []*Lease {
 	w := c.writes[slices.IndexFunc(c.writes, func(w write) bool { return event.MessageOf(w.Event) == event.MessageOf(stored) })]
-	leases := c.Leases[:w.leases]
+	leases := c.leases.reported[:w.leases]
 	last := lastLease(leases, func(l *Lease) bool { return event.ProcessOf(&l.grant) == event.ProcessOf(w.Event) })
 	if last == nil {
 		return nil

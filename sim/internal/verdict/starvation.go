@@ -54,8 +54,8 @@ func waitsUntil(c *Checker, wanted int) int64 {
 func waits(c *Checker, wanted *history.Event, from, until, bound int64) {
 	for from < until {
 		held, granted := from, until // until when a client has the lock, and when one gets it
-		for i := range c.Leases {
-			switch l := &c.Leases[i]; {
+		for i := range c.leases.reported {
+			switch l := &c.leases.reported[i]; {
 			case l.grant.Key != wanted.Key:
 			case l.Granted > from:
 				granted = min(granted, l.Granted)

@@ -39,7 +39,7 @@ func writeWithoutLock(c *Checker) {
 		writes[i].findLock(c, asks.before(c, &writes[i]))
 	}
 	for i := range writes {
-		if w := &writes[i]; c.leaseDuring(w.Event, w.key) == nil {
+		if w := &writes[i]; c.index.leaseDuring(w.Event, w.key) == nil {
 			unlockedWrite{checker: c, write: w, all: writes}.check()
 		}
 	}
@@ -60,7 +60,7 @@ func (u unlockedWrite) check() {
 		return
 	}
 	for _, l := range w.leaseSet(c) {
-		if l == w.lease || c.leaseDuring(w.Event, l.grant.Key) != nil {
+		if l == w.lease || c.index.leaseDuring(w.Event, l.grant.Key) != nil {
 			continue
 		}
 		underOtherKey, _ := w.under(c, l.grant.Key)
@@ -118,7 +118,7 @@ func (u unlockedWrite) isKeptApartFrom(other *write) bool {
 		return true
 	}
 	return slices.ContainsFunc(c.Leases, func(l Lease) bool {
-		return c.leaseDuring(w.Event, l.grant.Key) != nil && c.leaseDuring(other.Event, l.grant.Key) != nil
+		return c.index.leaseDuring(w.Event, l.grant.Key) != nil && c.index.leaseDuring(other.Event, l.grant.Key) != nil
 	})
 }
 

@@ -10,18 +10,18 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// The checks of wrong-result compare what a client was told with what the nodes really did.
+// The checks of wrong-result compare what a call has returned to a client with what the nodes really did.
 
-// wrongResult reports that a client was told something untrue about its lock, such as that it
+// wrongResult reports that a client has got an untrue result about its lock, such as that it
 // "holds" it. The format says what is wrong with that. The text has the time at which the lock returned. The violation
 // has the time of its event, so that a trace reaches that event.
-func wrongResult(c *Checker, e *history.Event, told, format string, args ...any) {
-	key, toldAt := c.h.Text(e.Key), e.At
+func wrongResult(c *Checker, e *history.Event, claim, format string, args ...any) {
+	key, returnedAt := c.h.Text(e.Key), e.At
 	if e.Kind == history.Granted || e.Kind == history.Extended {
-		toldAt = event.ReturnedAt(c.h, e)
+		returnedAt = event.ReturnedAt(c.h, e)
 	}
 	c.report(Violation{Invariant: scenario.WrongResult, At: e.At, Key: key}, 1e9,
-		"%s was told at %v that it %s the lock on %q"+format, append([]any{c.client(e), toldAt, told, key}, args...)...)
+		"%s was told at %v that it %s the lock on %q"+format, append([]any{c.client(e), returnedAt, claim, key}, args...)...)
 }
 
 // checkGrant: a lock that a client gets was granted by a quorum and had not expired when the call returned.
@@ -33,7 +33,7 @@ func checkGrant(c *Checker, e *history.Event) {
 	if reading >= event.Deadline(e) {
 		wrongResult(c, e, "holds", ", which had expired %v before", time.Duration(reading-event.Deadline(e)))
 	}
-	if a := c.attemptOf(e.Owner); a.Event != nil && a.granted < c.quorum() {
+	if a := c.attempts.newestOf(e.Owner); a.Event != nil && a.granted < c.quorum() {
 		wrongResult(c, e, "holds", ", which only %d of %d servers had granted; a majority is %d", a.granted, len(c.nodes), c.quorum())
 	}
 }
@@ -46,7 +46,7 @@ func checkExtension(c *Checker, e *history.Event, l *Lease) {
 }
 
 // checkFailedExtension: if so many nodes refused an extension that another client could have the
-// lock, the holder is told that it is lost.
+// lock, the call must report it as lost.
 func checkFailedExtension(c *Checker, e *history.Event) {
 	sent, refused := uint64(0), uint64(0) // the nodes, one bit each
 	for i := 0; &c.h.All[i] != e; i++ {
@@ -75,7 +75,7 @@ func checkFailedExtension(c *Checker, e *history.Event) {
 
 // checkFence: a client gets the fencing token that the nodes accepted.
 func checkFence(c *Checker, e *history.Event) {
-	a, token := c.attemptOf(e.Owner), event.FencingToken(e)
+	a, token := c.attempts.newestOf(e.Owner), event.FencingToken(e)
 	if a.Event == nil {
 		return
 	}
@@ -84,7 +84,7 @@ func checkFence(c *Checker, e *history.Event) {
 	}
 }
 
-// checkRefusal: a client may be told that another holds the lock only if a quorum answered and
+// checkRefusal: a call may report that another holds the lock only if a quorum answered and
 // at least one node had another's key. Otherwise it is an outage.
 func checkRefusal(c *Checker, e *history.Event, a *attempt) {
 	if a.Event != nil && event.Refusal(e) == history.RefusedHeld && (a.granted+a.held < c.quorum() || a.held == 0) {
@@ -94,7 +94,7 @@ func checkRefusal(c *Checker, e *history.Event, a *attempt) {
 
 // checkRelease: "released" means that a quorum deleted the key.
 func checkRelease(c *Checker, e *history.Event) {
-	if a := c.attemptOf(e.Owner); a.Event != nil && e.Note == 0 && a.freed < c.quorum() {
+	if a := c.attempts.newestOf(e.Owner); a.Event != nil && e.Note == 0 && a.freed < c.quorum() {
 		wrongResult(c, e, "has released", ", which only %d of %d servers had freed", a.freed, len(c.nodes))
 	}
 }
