@@ -32,6 +32,20 @@ func takeUnsettled(o *outcome.Outcome) (runs int) {
 	return runs
 }
 
+// Settle accounts for a run whose reruns are done, and reports whether the caller must report its failure. The one
+// failure that it excuses is that of a scenario which was drawn for another TTL than the code uses.
+func (j Judge) Settle(o *outcome.Outcome) (isFailure bool) {
+	if !o.Failed() || o.HasMismatchedTTL() {
+		j.Excuse(o, rules.MismatchedTTL)
+		return false
+	}
+	j.account().FailedRuns.Reported += takeUnsettled(o)
+	if o.Kind == outcome.Found {
+		j.toldFindings[o.Finding.Signature()] = true
+	}
+	return true
+}
+
 // Excuse settles a run by a rule. It does nothing if the run has passed.
 func (j Judge) Excuse(o *outcome.Outcome, by rules.Excuse) {
 	j.account().FailedRuns.Excuse(takeUnsettled(o), by)
