@@ -1,7 +1,9 @@
 package inject
 
 import (
+	"driftlock/clock"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/run/debugger"
 	"driftlock/sim/internal/run/event"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/rules"
@@ -69,4 +71,29 @@ func hasVictim(c *history.Call, victim fault.Victim) bool {
 		return c.Trip.MayTimeOut
 	}
 	return true
+}
+
+// record marks the fault as injected, and notes for the report which call it has hit. Stack is the number under which the
+// world's call log keeps the stack of that call.
+func (f *aimedFault) record(w *world.World, c *history.Call, stack int) {
+	f.injectedAt = w.Now
+	if f.group != nil && !f.Every {
+		f.group.waiting--
+		f.group.injectedAt = w.Now
+	}
+	w.Cluster.Break().Pass(debugger.FirstFault)
+
+	injection := history.Strike{Aimed: f.Aimed, Index: f.position, Step: w.History.Len()}
+	injection.Call, injection.Key, injection.Site, injection.From = c.Name, c.Key, c.Site, clock.Duration(w.Now)
+	w.History.Strikes = append(w.History.Strikes, injection)
+	if c.Trip.IsMail { // a message of sim.Mailbox has the stack of the code that has sent it
+		stack = c.Trip.Mail.Stack
+	}
+	w.CallLog.AddStrike(stack)
+
+	// The stacks of this moment help a report only if the caller's own goroutine is running.
+	inOtherGoroutine := f.kind.InCode() || f.kind.Victim == fault.Commit || c.Trip.IsMail
+	if w.Mode().Inspect && !inOtherGoroutine {
+		w.CallLog.AddTraces(world.Stacks(func(_, _ string) bool { return true }))
+	}
 }

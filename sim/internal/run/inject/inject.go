@@ -8,8 +8,9 @@
 //	0.3s  c1 sends SET stock   the first match, which is only counted
 //	4.0s  c1 sends SET stock   the second match: c1 is paused until 15s, and the history records the injection
 //
-// This file has the state of the faults, and the drivers' entry points. sending.go decides which faults a call triggers,
-// machine_fault.go pauses or crashes the caller, and points.go injects faults in the middle of the code.
+// This file has the drivers' entry points. A call goes either to a Redis server ([Injector.Aim]), or to a peer: another
+// simulated program, such as an HTTP server or a database ([Injector.Send]). sending.go decides which faults a call
+// triggers, machine_fault.go pauses or crashes the caller, and points.go injects faults in the middle of the code.
 package inject
 
 import (
@@ -20,7 +21,6 @@ import (
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/run/callinfo"
 	"driftlock/sim/internal/run/callsite"
-	"driftlock/sim/internal/run/debugger"
 	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/network"
@@ -29,10 +29,10 @@ import (
 
 // An Injector has the state of a world's aimed faults.
 type Injector struct {
-	world  *world.World
-	faults []aimedFault // in the order of the scenario
-	index  faultIndex
-	sites  callsite.Places // a cache that outlasts a run
+	world  *world.World    // the simulation: its time, its machines, and the history that it records
+	faults []aimedFault    // in the order of the scenario
+	index  faultIndex      // finds the faults that wait for a call. Its list "others" has those that are injected elsewhere
+	sites  callsite.Places // a cache of call sites for points.go, which outlasts a run
 }
 
 // New returns the Injector for a world.
@@ -71,28 +71,34 @@ func (in *Injector) Aim(p *world.Process, server int, calls ...history.Call) (re
 func (in *Injector) disturbServer(p *world.Process, server int, aimed scenario.Aimed) {
 	client, _ := in.world.Of(p)
 	switch kind := fault.Aimed(aimed.Kind); kind.Victim {
-	case fault.Server:
+	case fault.Server: // as when it answers with errors for a while
 		node := in.world.Scenario.Nodes[server]
 		name := cmp.Or(node.Alias, node.Name)
 		in.world.Inject(scenario.Fault{Kind: kind.Like, On: name, At: clock.Duration(in.world.Now), For: aimed.For})
-	case fault.Write:
-		client.Disturb(server, true, network.Rule{})
-	default:
-		client.Disturb(server, kind.Victim == fault.Reply, network.Rule{Late: aimed.For, Drop: aimed.For == 0})
+	case fault.Write: // a failover that loses the write. The empty rule leaves the reply alone, and the failover follows it
+		const atReply = true
+		client.Disturb(server, atReply, network.Rule{})
+	default: // the request or its reply is late, or is lost if the fault has no duration
+		atReply := kind.Victim == fault.Reply
+		client.Disturb(server, atReply, network.Rule{Late: aimed.For, Drop: aimed.For == 0})
 	}
 }
 
-// Send is Aim for a message to another client, and also records the call. Disturb applies a fault to the message, or to its
-// reply. Send returns the position of the call in the history.
+// Send injects the faults that wait for a message from p to the peer with the index to, and adds the call to the history.
+// Only the driver can delay or lose its own messages, so Send calls disturb for such a fault. It returns the call's position
+// in the history, and a function like that of Aim.
 func (in *Injector) Send(p *world.Process, to int, c history.Call, disturb func(scenario.Aimed)) (position int, returned func()) {
 	w := in.world
 	client, process := w.Of(p)
 	c.At, c.ToPeer = w.Now, true
-	if to != client.ID && !c.Trip.IsAside {
+	isExempt := c.Trip.IsAside // its driver allows no fault, as for a statement that has failed while it was prepared
+	if to != client.ID && !isExempt {
 		in.crashReceiver(to, &c)
 		s := sending{injector: in, caller: p, server: world.AllServers, calls: []history.Call{c}, disturb: disturb}
 		returned = s.injectFaults()
 	}
+
+	// The history gets an event for its timeline, and the call itself in its list of calls.
 	w.Note(&history.Event{
 		Kind: history.Requested, Client: int16(client.ID), Node: int16(w.Scenario.PlaceOf(to)), Proc: int16(process),
 		Note: w.History.Number(c.Text),
@@ -102,17 +108,18 @@ func (in *Injector) Send(p *world.Process, to int, c history.Call, disturb func(
 	return position, returned
 }
 
-// Request is Send for a request on a connection. The driver must call the result with the reply, before the code sees the reply.
+// Request is like Send, for a request that gets a reply on its connection. The driver must call answered before the code
+// sees that reply. That completes the call in the history, and injects the faults that come after it.
 func (in *Injector) Request(p *world.Process, to int, c history.Call, disturb func(scenario.Aimed)) (answered func(reply string)) {
 	w := in.world
 	position, returned := in.Send(p, to, c, disturb)
 	return func(reply string) {
-		if position < len(w.History.Calls) && !w.History.Closed {
+		if position < len(w.History.Calls) && !w.History.Closed { // a reply may arrive after the run has ended
 			call := &w.History.Calls[position]
 			call.Reply = reply
 			call.Result = cmp.Or(call.Result, history.Succeeded) // a database may already have set the result
 			call.Trip.Returned = callinfo.Instant{Step: w.History.Len(), At: w.Now}
-			w.Rules().Output.Notes.Answer(position, w.Now)
+			w.Rules().Output.Notes.Answer(position, w.Now) // for the search
 		}
 		if returned != nil {
 			returned()
@@ -129,8 +136,8 @@ func (in *Injector) crashReceiver(to int, c *history.Call) {
 			continue
 		}
 		if f.countIsReached() && !receiver.Dead {
-			in.recordInjection(f, c, w.CallLog.NoteStack())
-			w.NoteEnd(to, 0)
+			f.record(w, c, w.CallLog.NoteStack())
+			w.NoteEnd(to, 0) // with 0, its program never starts again
 			w.Inject(scenario.Fault{Kind: f.kind.Like, On: f.On, At: clock.Duration(w.Now)})
 		}
 	}
@@ -140,7 +147,7 @@ func (in *Injector) crashReceiver(to int, c *history.Call) {
 // by its position in the history.
 func (in *Injector) DelayCommit(p *world.Process, position int) time.Duration {
 	w := in.world
-	w.Rules().Output.Notes.Commit(position)
+	w.Rules().Output.Notes.Commit(position) // so that the search knows that it can delay this commit
 	call := &w.History.Calls[position]
 	call.Trip.Wrote = true
 	for _, f := range in.index.others {
@@ -148,35 +155,9 @@ func (in *Injector) DelayCommit(p *world.Process, position int) time.Duration {
 			continue
 		}
 		if f.waitsFor(w, p, call) && f.countIsReached() {
-			in.recordInjection(f, call, w.CallLog.StackOfCall(position))
+			f.record(w, call, w.CallLog.StackOfCall(position))
 			return time.Duration(f.For)
 		}
 	}
 	return 0
-}
-
-// recordInjection marks a fault as injected, and adds the call that it has hit to the history. Stack is that call's number in
-// the call log.
-func (in *Injector) recordInjection(f *aimedFault, c *history.Call, stack int) {
-	w := in.world
-	f.injectedAt = w.Now
-	if f.group != nil && !f.Every {
-		f.group.waiting--
-		f.group.injectedAt = w.Now
-	}
-	w.Cluster.Break().Pass(debugger.FirstFault)
-
-	record := history.Strike{Aimed: f.Aimed, Index: f.position, Step: w.History.Len()}
-	record.Call, record.Key, record.Site, record.From = c.Name, c.Key, c.Site, clock.Duration(w.Now)
-	w.History.Strikes = append(w.History.Strikes, record)
-	if c.Trip.IsMail {
-		stack = c.Trip.Mail.Stack
-	}
-	w.CallLog.AddStrike(stack)
-
-	// The stacks of this moment help a report only if the caller's own goroutine is running.
-	inOtherGoroutine := f.kind.InCode() || f.kind.Victim == fault.Commit || c.Trip.IsMail
-	if w.Mode().Inspect && !inOtherGoroutine {
-		w.CallLog.AddTraces(world.Stacks(func(_, _ string) bool { return true }))
-	}
 }

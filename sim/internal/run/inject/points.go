@@ -141,7 +141,7 @@ func (x *watcher) recordInjection(f *aimedFault, visit notes.Visit) {
 		visit.Point = callsite.Point{}
 	}
 	call := history.Call{Name: visit.Call, Key: cmp.Or(f.Key, visit.Function), Site: visit.Line}
-	x.injector.recordInjection(f, &call, calllog.NoStack)
+	f.record(x.injector.world, &call, calllog.NoStack)
 }
 
 // count counts a visit of a point, and returns the From and Nth with which a fault would hit that visit.

@@ -101,7 +101,7 @@ func (s *sending) inject(f *aimedFault) {
 	}
 
 	if !f.wasInjected() {
-		s.injector.recordInjection(f, &s.calls[i], w.CallLog.NoteStack())
+		f.record(w, &s.calls[i], w.CallLog.NoteStack())
 		if f.kind.Victim == fault.Connection {
 			w.WatchSilence(s.caller, i)
 		}
