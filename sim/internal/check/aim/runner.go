@@ -12,51 +12,55 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file is how the planners run a scenario. The Lab judges each run. A run may also show new work, such as a critical
-// section that only a retry enters, so the runner passes it on to the index of work.
+// Package aim chooses scenarios, but doesn't run or judge them. It passes each to a Lab, which package search implements.
+// Say that a planner wants to pause c1 before its DEL. It gives that scenario to Try. If the run violates an invariant, the
+// Lab keeps the failure, and Status returns Violated from then on, so the planner can stop.
 
-// A Lab runs the code. It returns nil for a run that has no history.
+// A Lab runs the code under test. Its methods return nil for a run that the simulator has given up, which has no history.
 type Lab interface {
 	// Draw returns a scenario of the space that fits what is known about the code.
 	Draw(space.Drawer) scenario.Scenario
 
-	// TTLs returns those that scenarios are drawn for, unless the space has one. Draw numbers them in this order.
+	// TTLs returns the TTLs that the code has used so far. Unless the space fixes a TTL, Draw fits a scenario to one of
+	// them, which the Drawer chooses by its index in this list.
 	TTLs() []time.Duration
 
-	// Calm is Try for a scenario that is drawn again whenever its run shows more about the code.
-	// Together says that its clients all start at once.
-	Calm(draw func() scenario.Scenario, together bool) *outcome.Outcome
-
-	// Try runs a scenario. The Lab keeps each distinct failure.
+	// Try runs a scenario, and keeps its failure, unless it already has the same one.
 	Try(scenario.Scenario) *outcome.Outcome
 
-	// Survey is Calm, with the visits of the code in its notes.
+	// Calm runs the fault-free scenario that draw returns. If the run reveals something that the scenario must fit, such as
+	// a new TTL, Calm draws and runs it again. Together says that all clients of the scenario start at once.
+	Calm(draw func() scenario.Scenario, together bool) *outcome.Outcome
+
+	// Survey is like Calm, but the outcome also lists the places in the code at which a goroutine could be preempted.
 	Survey(draw func() scenario.Scenario) *outcome.Outcome
 
-	// Probe runs a scenario that correct code need not withstand. A rule excuses its failure, unless that can't be taken
-	// back, as after t.Errorf.
+	// Probe runs an experiment that even correct code may fail. Its failure is counted under the given excuse, and is not
+	// kept, unless it can't be taken back, as after t.Errorf.
 	Probe(scenario.Scenario, rules.Excuse) *outcome.Outcome
 
-	// Prefer lets the violation of the last Try come first, and replace one that is like it. Shrinking keeps what it shows.
+	// Prefer says that the last run is the best example of its violation. That run replaces an earlier one with the same
+	// failure, and is reported first. When it is shrunk, shows must stay true of its history.
 	Prefer(shows func(*history.History) bool)
 
+	// Status says whether the search may go on, has found a failure, or is out of time.
 	Status() target.Status
 
-	// HandOverFailures is called between entries. If the Lab's caller wants more failures, Status is then Searching again.
+	// HandOverFailures passes the kept failures to the test. If the test wants to find more, Status is then Searching again.
 	HandOverFailures()
 }
 
-// A runner is the Lab of a search, with the index of work as its observer.
+// A runner is a Lab that also looks for new work in its runs, such as a critical section that only a retry enters.
 type runner struct {
 	Lab
-	see func(*outcome.Outcome)
+	see func(*outcome.Outcome) // notes that work
 }
 
 func (x *runner) hasFailed() bool {
 	return x.Status() == target.Violated || x.Status() == target.Failed
 }
 
-// try runs a scenario, if there is one and there is time, and notes the work that the run shows.
+// try runs a scenario if there is time. It does nothing unless ok, which says that the space allows the scenario.
 func (x *runner) try(sc scenario.Scenario, ok bool) *outcome.Outcome {
 	if !ok || !x.Status().MayRun() {
 		return nil
@@ -66,7 +70,7 @@ func (x *runner) try(sc scenario.Scenario, ok bool) *outcome.Outcome {
 	return r
 }
 
-// once is a job that makes one run.
+// once is like try, but returns the reason why it has made no run, or OK.
 func (x *runner) once(sc scenario.Scenario, ok bool) searchplan.Reason {
 	if !ok {
 		return searchplan.RuledOut
