@@ -136,7 +136,7 @@ func TestUsersWaitForTheStart(t *testing.T) {
 		}
 	})
 	s := search.New(j, space.Space(durable().Hosts(j.Config().Hosts...)), search.Config{})
-	searchtest.AimWhile(s, func() bool { return s.Coverage.Aimed < 85 }) // a silence, the steps of the clock and the drills come first
+	searchtest.AimWhile(s, func() bool { return s.Coverage.Aimed < 85 }) // a silence, the steps of the clock and the disruptions come first
 	if !slices.Contains(struck, "GET") || slices.Contains(struck, "EXISTS") {
 		t.Errorf("the first faults have struck %v", struck)
 	}

@@ -25,7 +25,7 @@ var stageBugs = map[string]struct {
 	want    string
 }{
 	"outages":        {durable().Clients(1, 1), countsFailedHeartbeats, nil, result.fails, "Cause: .*could not reach A"},
-	"drills":         {durable(), handsBatchToDrainingPeer, nil, result.fails, "accepted orders are stored.*Cause: .* shut down"},
+	"disruptions":    {durable(), handsBatchToDrainingPeer, nil, result.fails, "accepted orders are stored.*Cause: .* shut down"},
 	"silences":       {durable(), pollsWithoutTimeout, nil, result.fails, "stuck-call.*went silent"},
 	"clock steps":    {sim.Service(), timesRequestByWallClock, nil, result.fails, "latency is not negative.*Cause: .*clock"},
 	"follow-ups":     {durable(), releasesAtShutdown, nil, result.fails, "two-holders.*Cause: .* shut down"},

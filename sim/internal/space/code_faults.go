@@ -9,7 +9,7 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file draws the faults that strike the code of a service without knowing it: preemptions, ticks, a silence, and a
+// This file draws the faults that hit the code of a service without knowing it: preemptions, ticks, a silence, and a
 // statement timeout.
 
 func (d *draft) codeFaults() {
@@ -34,7 +34,7 @@ func (d *draft) codeFaults() {
 
 func isPostgres(c scenario.Client) bool { return strings.HasPrefix(c.Store, "PostgreSQL") }
 
-// statementTimeout draws one. It often strikes a client's first statement, because its code may be done long before any
+// statementTimeout draws one. It often hits a client's first statement, because its code may be done long before any
 // other instant.
 func (d *draft) statementTimeout() {
 	const label = fault.StatementTimeout

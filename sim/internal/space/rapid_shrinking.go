@@ -9,8 +9,8 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// A shrinkingDrawer leaves a few choices to a shrinker such as rapid's, each with the calmest value as its simplest. A
-// test may run its own code in these scenarios, in place of the steps. So they have no minimum validity and no demand for
+// A shrinkingDrawer leaves a few choices to a shrinker such as rapid's, each with the mildest value as its simplest. A
+// test may run its own code in these scenarios, in place of the steps. So they have no minimum validity and no required
 // progress, the default drift factor, and clients whose clock never jumps.
 type shrinkingDrawer interface {
 	// Count returns how many machines of a kind there are.
@@ -32,7 +32,7 @@ func (d *draft) soften(k shrinkingDrawer) {
 	for i := range d.sc.Nodes {
 		d.softenClock(k, d.sc.Nodes[i].Name, &d.sc.Nodes[i].Clock)
 	}
-	if demanded := len(d.sp.always) > 0 || d.sp.pauses != nil; demanded {
+	if isForced := len(d.sp.always) > 0 || d.sp.pauses != nil; isForced {
 		return
 	}
 	d.sc.Faults = slices.DeleteFunc(d.sc.Faults, func(f scenario.Fault) bool { return k.Keep(f.Kind+" of "+f.On) == 0 })

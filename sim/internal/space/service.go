@@ -123,7 +123,7 @@ func (sp *Space) checkService() error {
 	return nil
 }
 
-// service adds the calm time, and draws when the clients start.
+// service adds the recovery period, and draws when the clients start.
 func (d *draft) service() {
 	ttls := append([]time.Duration{time.Duration(d.ttl), time.Duration(d.extensionTTL)}, d.timeScales()...)
 	longest := clock.Duration(min(slices.Max(ttls), maxTTL))
@@ -141,7 +141,7 @@ func (d *draft) service() {
 	if sizes := d.sp.socketBuffers; sizes != nil {
 		s.SocketBuffer = int(d.Int("socket buffer", int64(sizes[0]), int64(sizes[1])))
 	}
-	if l := &d.sc.Lock; d.sp.timeouts == nil { // or a request that was lost would block its connection in the calm time
+	if l := &d.sc.Lock; d.sp.timeouts == nil { // or a request that was lost would block its connection in the recovery period
 		l.GiveUp = min(l.GiveUp, max(s.Recovery/8, clock.Duration(time.Millisecond)))
 		l.NodeTimeout = min(l.NodeTimeout, l.GiveUp)
 	}
@@ -201,7 +201,7 @@ func (d *draft) keepData() {
 	}
 }
 
-// endFaults makes all faults end before the calm time, and spares clients if too few would be left.
+// endFaults makes all faults end before the recovery period, and spares clients if too few would be left.
 func (d *draft) endFaults() {
 	sc := &d.sc
 	for i := range sc.Faults {
@@ -233,7 +233,7 @@ func lingers(sc *scenario.Scenario, f *scenario.Fault) clock.Duration {
 	return 0
 }
 
-// outlastsFaultPhase reports whether a fault reaches into the calm time, other than by a client that stays down.
+// outlastsFaultPhase reports whether a fault reaches into the recovery period, other than by a client that stays down.
 func outlastsFaultPhase(sc *scenario.Scenario, f *scenario.Fault) bool {
 	return int64(f.At+f.For+lingers(sc, f)) > rules.CalmFrom(sc) || staysDown(f) && (isServer(sc, f.On) || isHost(sc, f.On))
 }

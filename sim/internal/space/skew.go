@@ -29,7 +29,7 @@ func (sp *Space) skewAddsOffsets() bool {
 	return sp.skew != nil && !slices.Contains(sp.classes, "offset") && !slices.Contains(sp.without, "offset")
 }
 
-// addedOffset returns the offset of a clock if skewAddsOffsets. It is 0 with the seed 0, which the calmest scenario has,
+// addedOffset returns the offset of a clock if skewAddsOffsets. It is 0 with the seed 0, which the simplest scenario has,
 // and towards which rapid shrinks.
 func (d *draft) addedOffset(name string) clock.Duration {
 	if d.sc.Seed == 0 {
@@ -88,7 +88,7 @@ func (d *draft) boundClock(name string, c *scenario.Clock) {
 
 // driftMoment returns the time around which all clocks drift, if the skew does not let them drift for the whole run.
 // It is the start in half of the scenarios, because most code takes its first lease then. It is also the start with the
-// seed 0, which the calmest scenario has, and towards which rapid shrinks.
+// seed 0, which the simplest scenario has, and towards which rapid shrinks.
 func (d *draft) driftMoment() clock.Duration {
 	by := d.bySeed()
 	if d.sc.Seed == 0 || !by.happens("drift.late", 4) {

@@ -21,7 +21,7 @@ func (sp *Space) checkSurvivors() error {
 	return nil
 }
 
-// fewestUp returns how many clients must run for all of the calm time.
+// fewestUp returns how many clients must run for all of the recovery period.
 func (sp *Space) fewestUp() int {
 	if sp.survivors == nil {
 		return 1
@@ -39,8 +39,8 @@ func (sp *Space) lacking(sc *scenario.Scenario) int {
 	up := 0
 	for _, c := range sc.Clients {
 		ended := slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.On == c.Name && staysDown(&f) })
-		struck := slices.ContainsFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.On == c.Name && leavesDown(a) })
-		if !c.Host && !ended && !struck {
+		isAimedAt := slices.ContainsFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.On == c.Name && leavesDown(a) })
+		if !c.Host && !ended && !isAimedAt {
 			up++
 		}
 	}

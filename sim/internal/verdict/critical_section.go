@@ -39,7 +39,6 @@ func (log *sectionLog) enter(e *history.Event) {
 	})
 }
 
-// leave ends a section.
 func (log *sectionLog) leave(e *history.Event) {
 	i, isKnown := log.index[event.SectionOf(e)]
 	if isKnown && e.At <= log.verdict.sections[i].TrustEnds {

@@ -63,7 +63,6 @@ func (log *leaseLog) noteGrant(e *history.Event, current *Lease) (isNew bool) {
 	return isNew
 }
 
-// newLease returns the lease that begins with an event.
 func (log *leaseLog) newLease(e *history.Event) Lease {
 	l := Lease{Client: log.client(e), Key: log.h.Text(e.Key), Owner: log.h.Text(e.Owner), Granted: e.At, grant: *e}
 	l.lock, l.begun, l.dropped = len(log.reported), e.At, scenario.Never
@@ -79,7 +78,6 @@ func (log *leaseLog) newLease(e *history.Event) Lease {
 	return l
 }
 
-// noteFenced notes the fencing token of a lease.
 func (log *leaseLog) noteFenced(e *history.Event) {
 	if l := log.newestOf(e); l != nil {
 		l.fence = int64(event.FencingToken(e))

@@ -11,10 +11,10 @@ import (
 // what it finds. Say that the runs without faults show 40 calls and one critical section. The planners then add some 400 jobs,
 // which run by tier: first a few steps of the clocks and the outage tests, then the faults at calls, and then the margins.
 //
-// Each job has an entry in the ledger, from which the summary says what was tried. A job that is beyond a cap, or for which
-// time has run out, is kept for Deepen.
+// Each job has an entry in the search plan, from which the summary says what was tried. A job that is beyond a cap, or for
+// which time has run out, is kept for Deepen.
 
-// An agenda has the jobs of one search, and its ledger.
+// An agenda has the jobs of one search, and its search plan.
 type agenda struct {
 	*searchplan.Ledger
 	dealer dealer
@@ -45,10 +45,10 @@ type priority struct {
 type tier uint8
 
 const (
-	demandedMargins tier = iota // the test fails without them
+	requiredMargins tier = iota // the test fails without them
 	firstSilences               // one for each host
 	clockSteps
-	drills
+	disruptions
 	outages
 	firstRaces       // the exploration, the races and the first margins of a short search
 	callsTogether    // the calls of clients that start together
@@ -64,14 +64,14 @@ const (
 	edges       // other faults at the edge of a lease
 	lateOutages // those of a short search, and those for a heartbeat that only a fault has shown
 	unaskedSilences
-	exploration // calm runs with other inputs
+	exploration // fault-free runs with other inputs
 )
 
 func (p priority) compare(other priority) int {
 	return cmp.Or(cmp.Compare(p.round, other.round), cmp.Compare(p.tier, other.tier), cmp.Compare(p.rank, other.rank))
 }
 
-// plan adds an entry to the ledger, with the job that will end it.
+// plan adds an entry to the search plan, with the job that will end it.
 func (a *agenda) plan(e *searchplan.Entry, p priority, run func() searchplan.Reason) {
 	isOurs := a.deal(e, p)
 	if isOurs {
@@ -94,7 +94,7 @@ func (a *agenda) queue(j job) {
 	a.pending = slices.Insert(a.pending, at, j)
 }
 
-// A postponed job is one that the usual search has skipped. Deepen removes its entry from the ledger, and plans it again.
+// A postponed job is one that the usual search has skipped. Deepen removes its entry, and plans it again.
 type postponed struct {
 	entry *searchplan.Entry // may be nil
 	plan  func()

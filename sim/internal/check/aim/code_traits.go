@@ -50,7 +50,7 @@ const leastRenewals = 3
 
 // noteRenewals remembers the keys that a client keeps renewing, each with its first renewal. A fault may make code repeat a
 // write, so in a run with one the renewals must come at regular times.
-func (ct *codeTraits) noteRenewals(run *outcome.Outcome, isCalm bool) {
+func (ct *codeTraits) noteRenewals(run *outcome.Outcome, isFaultFree bool) {
 	type lease struct {
 		client int
 		key    string
@@ -66,7 +66,7 @@ func (ct *codeTraits) noteRenewals(run *outcome.Outcome, isCalm bool) {
 		if len(times[l]) == 1 {
 			first[l] = r
 		}
-		if len(times[l]) >= leastRenewals && (isCalm || target.IsPeriodic(times[l])) {
+		if len(times[l]) >= leastRenewals && (isFaultFree || target.IsPeriodic(times[l])) {
 			ct.renewed = append(ct.renewed, first[l])
 		}
 	}

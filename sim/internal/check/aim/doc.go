@@ -4,6 +4,6 @@
 // It only chooses scenarios. A [Lab] runs and judges them. All that the search has done or left out is in its [searchplan.Ledger].
 //
 // aim.go connects the parts, and runs the jobs of agenda.go. time_scales.go and inputs.go make the runs without faults, which
-// baselines.go draws. calls.go, places.go, clock_steps.go, outages.go and drills.go plan the faults, within what scope.go allows.
-// work.go, variants.go, margins.go and promises.go plan the measurements.
+// baselines.go draws. calls.go, places.go, clock_steps.go, outages.go and disruptions.go plan the faults, within what
+// scope.go allows. work.go, variants.go, margins.go and promises.go plan the measurements.
 package aim

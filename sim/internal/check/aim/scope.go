@@ -39,7 +39,7 @@ func (sp *scope) fits(kind fault.AimedKind, t *plannedCall) bool {
 	switch {
 	case !event.IsRequest(&t.Call):
 		return kind.Like == fault.Crash
-	case t.Trip.IsMail && (kind.Victim == fault.Connection || kind.Victim == fault.Reply): // its reply is struck as a call
+	case t.Trip.IsMail && (kind.Victim == fault.Connection || kind.Victim == fault.Reply): // its reply is hit as a call
 		return false
 	case kind.Victim == fault.Connection:
 		isSilent := func(a scenario.Aimed) bool { return a.Kind == fault.Silence }
@@ -87,7 +87,7 @@ func (sp *scope) mayLose(c *history.Call) bool {
 	return hasWritten && sp.settings.AllowsAimed(fault.FailoverAfter)
 }
 
-// forcedClasses returns the classes of faults that With and Pauses put into every scenario. In the calmest one they strike
+// forcedClasses returns the classes of faults that With and Pauses put into every scenario. In the simplest one they hit
 // the first client or server at time 0, which may keep it from its work, or from competing with another.
 func (sp *scope) forcedClasses() []string {
 	isSetting := func(class string) bool { return class == "offset" || class == "delay" } // of clocks and of the network
@@ -105,7 +105,7 @@ func (sp *scope) largestStep(sc *scenario.Scenario) clock.Duration {
 
 func (sp *scope) marginTier() tier {
 	if sp.Options.MinMargin != nil {
-		return demandedMargins
+		return requiredMargins
 	}
 	return margins
 }

@@ -8,8 +8,8 @@ import (
 	"driftlock/sim/internal/outcome/target"
 )
 
-// This file splits a search. Each shard makes the calm runs, and plans the same entries from them. It keeps its share of
-// those, and all that follows from its own.
+// This file splits a search. Each shard makes the fault-free runs, and plans the same entries from them. It keeps its share
+// of those, and all that follows from its own.
 
 // A dealer hands the entries out in turn, like cards.
 type dealer struct {

@@ -33,13 +33,13 @@ func (j Judge) WarnOf(o *outcome.Outcome) {
 	}
 }
 
-// announceBusyLoop tells the judge's Watch of the first run that has one.
+// announceBusyLoop notifies the judge's Watch of the first run that has one.
 func (j Judge) announceBusyLoop(o *outcome.Outcome) {
-	if j.Watch.OnBusyLoop == nil || j.hasToldOfLoop {
+	if j.Watch.OnBusyLoop == nil || j.hasReportedLoop {
 		return
 	}
 	if text := report.BusyLoop(o); text != "" {
 		j.Watch.OnBusyLoop(text)
-		j.hasToldOfLoop = true
+		j.hasReportedLoop = true
 	}
 }

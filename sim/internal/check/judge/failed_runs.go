@@ -41,7 +41,7 @@ func (j Judge) Settle(o *outcome.Outcome) (isFailure bool) {
 	}
 	j.account().FailedRuns.Reported += takeUnsettled(o)
 	if o.Kind == outcome.Found {
-		j.toldFindings[o.Finding.Signature()] = true
+		j.reportedFindings[o.Finding.Signature()] = true
 	}
 	return true
 }

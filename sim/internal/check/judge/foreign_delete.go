@@ -35,7 +35,7 @@ type leaseKeys map[string][]string
 func (j Judge) foreignDelete(o *outcome.Outcome) []outcome.Finding {
 	h := o.History
 	held := map[int16]map[history.Text]string{} // by client: the keys that it has set and not deleted, each with its work
-	isCalm := o.HasOnlyAimedFaults() && len(h.Strikes) == 0
+	isFaultFree := o.HasOnlyAimedFaults() && len(h.Strikes) == 0
 	var deletes []*history.Event
 	var works []string
 	for i := range h.All {
@@ -47,7 +47,7 @@ func (j Judge) foreignDelete(o *outcome.Outcome) []outcome.Finding {
 				held[e.Client][key] = cmp.Or(work, event.WorkName(h, e))
 				keys = append(keys, target.Family(h.Text(key)))
 			}
-			if isCalm {
+			if isFaultFree {
 				j.narrowLeaseKeys(target.Family(event.WorkName(h, e)), keys)
 			}
 		case e.Kind != history.Executed:
@@ -89,6 +89,6 @@ func foreignDeleteAt(h *history.History, e *history.Event, work string) outcome.
 	}
 	text := fmt.Sprintf("%s has deleted the key %q%s at %v, when it had the value of another client. The work %q rests on that key",
 		h.Scenario.Clients[e.Client].Name, h.Text(e.Key), prose.If(line != "", " ("+line+")"), time.Duration(e.At), work)
-	const cure = "store a random value in the key, and compare and delete it in one script"
-	return outcome.Finding{Name: rules.ForeignDelete, About: target.Family(work), Text: text, Cure: cure, At: e.At}
+	const advice = "store a random value in the key, and compare and delete it in one script"
+	return outcome.Finding{Name: rules.ForeignDelete, About: target.Family(work), Text: text, Cure: advice, At: e.At}
 }

@@ -45,7 +45,7 @@ func (n nearMiss) pausedAfterHandshake() (variants []scenario.Scenario) {
 	return variants
 }
 
-// firstCommand returns the first Redis command that the client of a strike has sent for its key from then on, or nil.
+// firstCommand returns the first Redis command that a fault's client has sent for its key since the injection, or nil.
 func firstCommand(h *history.History, s history.Strike) *history.Call {
 	i := slices.IndexFunc(h.Calls, func(c history.Call) bool {
 		isOfClient := h.Scenario.Clients[c.Client].Name == s.On

@@ -45,7 +45,7 @@ func (t trial) blameMixedClocks(o *outcome.Outcome) {
 	o.Blamed.Violations = nil
 }
 
-// RepeatsFailure tells the judge that it runs code for which another judge has found a failure. Unless that failure is
+// RepeatsFailure informs the judge that it runs code for which another judge has found a failure. Unless that failure is
 // ErrMixedClocks, the experiment has cleared the code, and would only triple the cost of each failing run.
 func (j Judge) RepeatsFailure(o *outcome.Outcome) {
 	if !errors.Is(o.Err, ErrMixedClocks) {

@@ -151,8 +151,8 @@ func nameOfWait(o *outcome.Outcome) rules.Warning {
 	if saved := rules.Warning(o.Scenario.Service.FailsOn); saved == rules.StuckCall || saved == rules.SilentWait {
 		return saved
 	}
-	strikes := o.History.Strikes
-	isOnlySilence := len(strikes) == 1 && strikes[0].Call != scenario.CallSend && o.HasOnlyAimedFaults()
+	injections := o.History.Strikes
+	isOnlySilence := len(injections) == 1 && injections[0].Call != scenario.CallSend && o.HasOnlyAimedFaults()
 	if isOnlySilence && !o.HasUnaskedSilence {
 		return rules.SilentWait
 	}

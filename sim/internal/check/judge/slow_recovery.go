@@ -13,8 +13,8 @@ import (
 
 // Slow is not never. A queue may take half an hour to notice that a worker has died, and still be correct.
 
-// LongestRecovery is how long a calm time may grow. With much more, a lock of 10,000 s in place of 10,000 ms would pass.
-// It stays below an hour, so that it is no recovery to wait for a clock that is an hour off.
+// LongestRecovery is how long a recovery period may grow. With much more, a lock of 10,000 s in place of 10,000 ms would
+// pass. It stays below an hour, so that it is no recovery to wait for a clock that is an hour off.
 const LongestRecovery = clock.Duration(55 * time.Minute)
 
 // mayWait reports whether the failure of a run may be a slow recovery that the test has not ruled out. Unless the
@@ -23,7 +23,7 @@ func (j Judge) mayWait(o *outcome.Outcome) bool {
 	return j.searched.isSet && !j.SpaceSettings().HasRecovery && rules.IsService(&o.Scenario) && o.FailsCheck()
 }
 
-// LongerRecoveries yields twice a calm time, and then each time the last one times a factor. It ends with longest.
+// LongerRecoveries yields twice a recovery period, and then each time the last one times a factor. It ends with longest.
 func LongerRecoveries(from, longest, factor clock.Duration) iter.Seq[clock.Duration] {
 	return func(yield func(clock.Duration) bool) {
 		for next := 2 * from; from < longest; next *= factor {
@@ -35,14 +35,14 @@ func LongerRecoveries(from, longest, factor clock.Duration) iter.Seq[clock.Durat
 	}
 }
 
-// WithRecovery returns a scenario with another calm time after the same faults.
+// WithRecovery returns a scenario with another recovery period after the same faults.
 func WithRecovery(sc scenario.Scenario, recovery clock.Duration) scenario.Scenario {
 	sc = sc.Clone()
 	sc.Until, sc.Service.Recovery = target.FaultsEnd(&sc)+recovery, recovery
 	return sc
 }
 
-// awaitRecovery doubles the calm time of a run for as long as a check fails, and returns the last run.
+// awaitRecovery doubles the recovery period of a run for as long as a check fails, and returns the last run.
 func (t trial) awaitRecovery(o *outcome.Outcome) *outcome.Outcome {
 	if !t.mayWait(o) {
 		return o

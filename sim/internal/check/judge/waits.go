@@ -30,11 +30,11 @@ import (
 // waitAt returns a finding about a goroutine that still waits at the end of the recovery period.
 func (j Judge) waitAt(o *outcome.Outcome, name rules.Warning, trace string) outcome.Finding {
 	line := callsite.InnermostLine(callsite.Parse(trace))
-	return outcome.Finding{Name: name, Line: line, Trace: trace, At: int64(o.Scenario.Until), LongestCalm: j.longestCalmFor(o)}
+	return outcome.Finding{Name: name, Line: line, Trace: trace, At: int64(o.Scenario.Until), LongestCalm: j.longestRecoveryFor(o)}
 }
 
-// calmSpan says for how long a run has had no fault.
-func calmSpan(o *outcome.Outcome) string {
+// timeWithoutFaults says for how long a run has had no fault.
+func timeWithoutFaults(o *outcome.Outcome) string {
 	return arith.Span(prose.RoundDown(o.Scenario.Service.Recovery))
 }
 
@@ -44,7 +44,7 @@ func (j Judge) stuckActions(o *outcome.Outcome) (all []outcome.Finding) {
 		action := cmp.Or(prose.If(a.Name != "", fmt.Sprintf("the action %q", a.Name)), "the check of the invariant")
 		f.About = a.Name
 		f.Text = fmt.Sprintf("%s has begun %s at %v, which has not returned after %s without faults. It waits at %s",
-			a.Process, action, a.Since, calmSpan(o), f.Line)
+			a.Process, action, a.Since, timeWithoutFaults(o), f.Line)
 		f.Cure = "look at what the other goroutines wait for, such as a mutex or a slot that an error path has not given back"
 		all = append(all, f)
 	}
@@ -63,22 +63,22 @@ func (j Judge) stuckCall(o *outcome.Outcome) []outcome.Finding {
 	client := o.Scenario.Clients[c.Client].Name
 	f := j.waitAt(o, nameOfWait(o), waiting.Trace)
 	f.Cure = DeadlineAdvice(o)
-	f.LongestCalm = longestCalmInSilence(o) // a short Recovery does not tell a long timeout from none
+	f.LongestCalm = longestRecoveryInSilence(o) // a short Recovery does not distinguish a long timeout from none
 	f.Text = fmt.Sprintf("%s still waits for the reply to its %s%s, after %s without other faults",
-		client, event.NameOf(c), prose.If(c.Site != "", " at "+c.Site), calmSpan(o))
+		client, event.NameOf(c), prose.If(c.Site != "", " at "+c.Site), timeWithoutFaults(o))
 	if f.IsOnlyQuiet = c.Name == scenario.CallSend && !waiting.CallerReads; !f.IsOnlyQuiet {
 		return []outcome.Finding{f}
 	}
-	if makesRequestInCalmTime(o, c.Client) {
+	if makesRequestInRecovery(o, c.Client) {
 		return nil
 	}
 	f.Line = "" // the goroutine has not waited for a reply, so it may be anywhere by now
 	f.Text = fmt.Sprintf("%s has made no request in %s without other faults, and keeps the connection of its %s%s open",
-		client, calmSpan(o), c.Name, prose.If(c.Site != "", " at "+c.Site))
+		client, timeWithoutFaults(o), c.Name, prose.If(c.Site != "", " at "+c.Site))
 	return []outcome.Finding{f}
 }
 
-func makesRequestInCalmTime(o *outcome.Outcome, client int) bool {
+func makesRequestInRecovery(o *outcome.Outcome, client int) bool {
 	return slices.ContainsFunc(o.History.Calls, func(c history.Call) bool {
 		return c.Client == client && event.IsRequest(&c) && rules.CalmFrom(&o.Scenario) <= c.At && c.At < int64(o.Scenario.Until)
 	})
@@ -91,7 +91,7 @@ func (t trial) getsOnWithoutSilence(o *outcome.Outcome) bool {
 	sc.Aimed = slices.DeleteFunc(sc.Aimed, func(a scenario.Aimed) bool { return a.Kind == fault.Silence })
 	t.Account = nil
 	without := t.run(sc)
-	return without.History != nil && makesRequestInCalmTime(without, o.History.Calls[o.Notes.Waits.Call.Call].Client)
+	return without.History != nil && makesRequestInRecovery(without, o.History.Calls[o.Notes.Waits.Call.Call].Client)
 }
 
 func (j Judge) leaks(o *outcome.Outcome) (all []outcome.Finding) {
@@ -100,16 +100,16 @@ func (j Judge) leaks(o *outcome.Outcome) (all []outcome.Finding) {
 			continue
 		}
 		f := j.waitAt(o, rules.GoroutineLeak, leak.Trace)
-		f.LongestCalm = max(f.LongestCalm, clock.Duration(fault.SilenceTimeout)/2) // a short Recovery does not tell a queue from a leak
+		f.LongestCalm = max(f.LongestCalm, clock.Duration(fault.SilenceTimeout)/2) // a short Recovery makes a queue look like a leak
 		f.Text = fmt.Sprintf("%d goroutines of %s have piled up at %s, and are still there after %s without faults",
-			leak.Count, leak.Client, f.Line, calmSpan(o))
+			leak.Count, leak.Client, f.Line, timeWithoutFaults(o))
 		f.Cure = "end each goroutine when its work is over"
 		if leak.Sends {
-			f.Cure = cureOfSend
+			f.Cure = adviceForSend
 		}
 		all = append(all, f)
 	}
 	return all
 }
 
-const cureOfSend = "give the channel room for the value, or let the send select on a context: its receiver has gone"
+const adviceForSend = "give the channel room for the value, or let the send select on a context: its receiver has gone"

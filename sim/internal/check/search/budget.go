@@ -39,7 +39,7 @@ type Budget struct {
 
 // TimeLimits are the instants at which the parts of a search end. The zero Time never comes.
 type TimeLimits struct {
-	Budget    time.Time // the usual search, but for a demanded margin and a few scenarios
+	Budget    time.Time // the usual search, but for a required margin and a few scenarios
 	Extra     time.Time // all that a pass does not need
 	Deadline  time.Time // any search, between two runs
 	Interrupt time.Time // the run in flight

@@ -88,13 +88,13 @@ func TestProgressNamesItsStage(t *testing.T) {
 }
 
 func TestCostlyCodeGetsItsFewestScenarios(t *testing.T) {
-	for wish, want := range map[Wish]int{{}: 20, {IsFull: true}: 100, {IsFull: true, IsShort: true}: 20} {
+	for options, want := range map[Wish]int{{}: 20, {IsFull: true}: 100, {IsFull: true, IsShort: true}: 20} {
 		drawn := 0
-		for NewBudget(wish).stopDrawing(drawn, math.MaxInt, false) == notYet {
+		for NewBudget(options).stopDrawing(drawn, math.MaxInt, false) == notYet {
 			drawn++
 		}
 		if drawn != want {
-			t.Errorf("%+v: %d scenarios, want %d", wish, drawn, want)
+			t.Errorf("%+v: %d scenarios, want %d", options, drawn, want)
 		}
 	}
 }

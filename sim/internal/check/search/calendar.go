@@ -114,8 +114,8 @@ func (s *Search) recurs(sc scenario.Scenario, d deadline) bool {
 	})
 }
 
-// appointments returns the first distant deadlines of a calm run that stay the same if it starts a little later. The others
-// are a fixed time from now, as for a cache entry or a watchdog.
+// appointments returns the first distant deadlines of a fault-free run that stay the same if it starts a little later. The
+// others are a fixed time from now, as for a cache entry or a watchdog.
 func (s *Search) appointments(sc scenario.Scenario, start time.Time) (list []deadline) {
 	const later = 7 * time.Second // which divides no usual period
 	first, second := s.deadlinesFrom(sc, start), s.deadlinesFrom(sc, start.Add(later))

@@ -50,7 +50,7 @@ func isAboutMargin(e *searchplan.Entry) bool {
 	return e.Subject == searchplan.Work || e.Fault == searchplan.Refutation
 }
 
-// stageOf counts the entries of the ledger that belong to a stage.
+// stageOf counts the entries of the search plan that belong to a stage.
 func (s *Search) stageOf(name string, belongs func(*searchplan.Entry) bool) progress.Stage {
 	own := searchplan.Ledger{Entries: s.Coverage.Ledger.Where(belongs)}
 	done, all := own.Progress()

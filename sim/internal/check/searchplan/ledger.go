@@ -74,7 +74,7 @@ const (
 	LateRelease = "late-release"
 	LateGrant   = "late-grant" // of a slot of a semaphore
 
-	// These are drills, during which users keep acting.
+	// These are disruptions, during which users keep acting.
 	ServiceOutage = "service-outage"
 	Deploy        = "deploy"
 	QuickRestart  = "quick-restart" // of one peer

@@ -91,8 +91,7 @@ func (in *Injector) Send(p *world.Process, to int, c history.Call, disturb func(
 	w := in.world
 	client, process := w.Of(p)
 	c.At, c.ToPeer = w.Now, true
-	isExempt := c.Trip.IsAside // its driver allows no fault, as for a statement that has failed while it was prepared
-	if to != client.ID && !isExempt {
+	if to != client.ID && !c.Trip.IsAside { // IsAside exempts a call, such as a statement that could not even be prepared
 		in.crashReceiver(to, &c)
 		s := sending{injector: in, caller: p, server: world.AllServers, calls: []history.Call{c}, disturb: disturb}
 		returned = s.injectFaults()

@@ -17,19 +17,20 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file plans drills: what happens to every service in production. Its dependencies are down for a while, or its
-// replicas are replaced. Users keep acting meanwhile, and each action runs again much later, to show what the drill has
+// This file plans disruptions: what happens to every service in production. Its dependencies are down for a while, or its
+// replicas are replaced. Users keep acting meanwhile, and each action runs again much later, to show what that has
 // left behind. If the replicas talk to each other, each also restarts alone, so quickly that the others don't notice.
 //
 // Only this stage finds a replica that hands its unsaved batch to a peer which is shutting down too, or a peer that forgets
 // a read lease in a crash: see TestEachStageFindsItsBug.
 
-// maxDrillVariants is how often a drill is repeated with another first action or another seed. Four drills with so many
-// runs, one with a single run, and a run with probes for each of the five are 30 runs. The quick restarts of peers come on top.
-const maxDrillVariants = 6
+// maxDisruptionVariants is how often a disruption is repeated with another first action or another seed. Four disruptions
+// with so many runs, one with a single run, and a run with probes for each of the five are 30 runs. The quick restarts of
+// peers come on top.
+const maxDisruptionVariants = 6
 
-// A drillPlanner plans the drills, from what the runs without faults have shown about a service.
-type drillPlanner struct {
+// A disruptionPlanner plans the disruptions, from what the runs without faults have shown about a service.
+type disruptionPlanner struct {
 	scope  *scope
 	agenda *agenda
 	runs   *runner
@@ -46,23 +47,23 @@ type drillPlanner struct {
 	mayKeepSessions                   map[string]bool // by the name of a host: it is called in another protocol than HTTP/1
 }
 
-func newDrillPlanner(scope *scope, agenda *agenda, runs *runner) *drillPlanner {
-	return &drillPlanner{
+func newDisruptionPlanner(scope *scope, agenda *agenda, runs *runner) *disruptionPlanner {
+	return &disruptionPlanner{
 		scope: scope, agenda: agenda, runs: runs,
 		callsReplicas: map[string]bool{}, isCalledByReplicas: map[string]bool{},
 		isPeer: map[string]bool{}, mayKeepSessions: map[string]bool{},
 	}
 }
 
-// A drill is a timetable of faults and actions.
-type drill struct {
+// A disruption is a timetable of faults and actions.
+type disruption struct {
 	cuts   []network.Cut
 	faults []scenario.Fault
 	rounds []clock.Duration // at each, every process begins to call all its actions; the last is much later than the faults
 }
 
 // see learns from a run without faults, in which all clients have started together.
-func (d *drillPlanner) see(r *outcome.Outcome) {
+func (d *disruptionPlanner) see(r *outcome.Outcome) {
 	ttl := r.Scenario.Lock.TTL
 	if isLonger := d.base.Lock.TTL < ttl && ttl <= clock.Duration(notes.LongestLease); isLonger || len(d.base.Clients) == 0 {
 		d.setBase(r)
@@ -75,7 +76,7 @@ func (d *drillPlanner) see(r *outcome.Outcome) {
 	}
 }
 
-func (d *drillPlanner) setBase(r *outcome.Outcome) {
+func (d *disruptionPlanner) setBase(r *outcome.Outcome) {
 	d.base, d.actions = r.Scenario.Clone(), map[int][]string{}
 	if r.Notes.Inputs == nil {
 		return
@@ -88,7 +89,7 @@ func (d *drillPlanner) setBase(r *outcome.Outcome) {
 
 // noteArgs keeps one value for each label, so that all actions are about the same data. It keeps only the tape, because
 // another action may have another generator for the label.
-func (d *drillPlanner) noteArgs(r *outcome.Outcome) {
+func (d *disruptionPlanner) noteArgs(r *outcome.Outcome) {
 	for _, step := range r.Notes.Inputs.Finished() {
 		own := map[string][]drawn.Value{}
 		for _, arg := range step.Drawn().Args {
@@ -99,7 +100,7 @@ func (d *drillPlanner) noteArgs(r *outcome.Outcome) {
 	}
 }
 
-func (d *drillPlanner) noteCallers(r *outcome.Outcome) {
+func (d *disruptionPlanner) noteCallers(r *outcome.Outcome) {
 	for i := range r.History.Calls {
 		c := &r.History.Calls[i]
 		if !c.ToPeer {
@@ -124,7 +125,7 @@ func replicasOf(sc *scenario.Scenario) (names []string) {
 
 // dependencies returns the Redis servers and the hosts, but for users and the gateways through which they reach the
 // replicas.
-func (d *drillPlanner) dependencies() []string {
+func (d *disruptionPlanner) dependencies() []string {
 	_, places := d.base.Machines()
 	names := slices.Clone(places[:len(d.base.Nodes)])
 	for _, c := range d.base.Clients {
@@ -136,23 +137,23 @@ func (d *drillPlanner) dependencies() []string {
 	return names
 }
 
-// beat returns the short interval of a drill: a second, unless the TTL is short.
+// beat returns the short interval of a disruption: a second, unless the TTL is short.
 func beat(ttl clock.Duration) clock.Duration { return min(clock.Duration(time.Second), ttl/10) }
 
 // firstRound returns when the first actions begin.
-func (d *drillPlanner) firstRound(ttl clock.Duration) clock.Duration {
+func (d *disruptionPlanner) firstRound(ttl clock.Duration) clock.Duration {
 	return d.base.Service.UpAt + beat(ttl)
 }
 
 // expiry returns a time after which keys have expired, and the model allows no stale value.
-func (d *drillPlanner) expiry(ttl clock.Duration) clock.Duration {
+func (d *disruptionPlanner) expiry(ttl clock.Duration) clock.Duration {
 	return (ttl+d.staleFor)*9/8 + 4*beat(ttl)
 }
 
 // outage cuts some replicas off from their dependencies, for longer than any lease.
-func (d *drillPlanner) outage(replicas []string, refuses bool) func(ttl clock.Duration) drill {
+func (d *disruptionPlanner) outage(replicas []string, refuses bool) func(ttl clock.Duration) disruption {
 	const roundsInside = 8
-	return func(ttl clock.Duration) drill {
+	return func(ttl clock.Duration) disruption {
 		from, lasts := d.base.Service.UpAt+ttl/2, target.OutlastingTTLs*ttl
 		rounds := []clock.Duration{d.firstRound(ttl)}
 		for i := range clock.Duration(roundsInside) { // in the first half, because failing actions are slow
@@ -168,35 +169,35 @@ func (d *drillPlanner) outage(replicas []string, refuses bool) func(ttl clock.Du
 			}
 		}
 		cuts := slices.DeleteFunc([]network.Cut{refusing, dropping}, func(c network.Cut) bool { return len(c.To) == 0 })
-		return drill{cuts: cuts, rounds: append(rounds, from+2*lasts+d.expiry(ttl))}
+		return disruption{cuts: cuts, rounds: append(rounds, from+2*lasts+d.expiry(ttl))}
 	}
 }
 
 // mayRefuse reports whether requests to a dependency may be refused, rather than dropped. A refusal ends only the
-// caller's end of a connection. A database would keep the session and its locks for good, which no client can cure.
-func (d *drillPlanner) mayRefuse(dependency string) bool {
+// caller's end of a connection. A database would keep the session and its locks for good, which no client can prevent.
+func (d *disruptionPlanner) mayRefuse(dependency string) bool {
 	isThatStore := func(c scenario.Client) bool { return c.Name == dependency && c.Store != "" }
 	return !d.mayKeepSessions[dependency] && !slices.ContainsFunc(d.base.Clients, isThatStore)
 }
 
 // deployAfterActions shuts all replicas down while the work of the first actions is in flight.
-func (d *drillPlanner) deployAfterActions(ttl clock.Duration) drill {
+func (d *disruptionPlanner) deployAfterActions(ttl clock.Duration) disruption {
 	first := d.firstRound(ttl)
 	last := first + d.base.Service.Shutdown + d.expiry(ttl)
-	return drill{faults: d.deploy(first+beat(ttl)/20, beat(ttl)), rounds: []clock.Duration{first, last}}
+	return disruption{faults: d.deploy(first+beat(ttl)/20, beat(ttl)), rounds: []clock.Duration{first, last}}
 }
 
 // deployUnderRequests replaces replicas that have long been idle. Actions come as they start, and as they begin to listen.
-func (d *drillPlanner) deployUnderRequests(ttl clock.Duration) drill {
+func (d *disruptionPlanner) deployUnderRequests(ttl clock.Duration) disruption {
 	first, service := d.firstRound(ttl), d.base.Service
 	down := first + d.expiry(ttl)
 	up := down + beat(ttl)
 	listens := up + service.UpAt + beat(ttl)/20
 	last := listens + service.Shutdown + d.expiry(ttl)
-	return drill{faults: d.deploy(down, up-down), rounds: []clock.Duration{first, up + 1, listens, last}}
+	return disruption{faults: d.deploy(down, up-down), rounds: []clock.Duration{first, up + 1, listens, last}}
 }
 
-func (d *drillPlanner) deploy(at, down clock.Duration) (faults []scenario.Fault) {
+func (d *disruptionPlanner) deploy(at, down clock.Duration) (faults []scenario.Fault) {
 	for _, name := range replicasOf(&d.base) {
 		faults = append(faults, scenario.Fault{Kind: fault.Shutdown, On: name, At: at, For: down})
 	}
@@ -205,27 +206,27 @@ func (d *drillPlanner) deploy(at, down clock.Duration) (faults []scenario.Fault)
 
 // quickRestart crashes a peer in the middle of its work, and starts it again long before a lease that it has granted runs out.
 // After a longer downtime, it would do no harm if the peer had forgotten its grants. The nth restart comes after 1.5 n TTLs.
-func (d *drillPlanner) quickRestart(peer string, nth int) func(ttl clock.Duration) drill {
-	return func(ttl clock.Duration) drill {
+func (d *disruptionPlanner) quickRestart(peer string, nth int) func(ttl clock.Duration) disruption {
+	return func(ttl clock.Duration) disruption {
 		// The microsecond keeps the crash off the instants at which the code's own timers fire.
 		at := d.base.Service.UpAt + clock.Duration(nth)*ttl*3/2 + clock.Duration(time.Microsecond)
 		crash := scenario.Fault{Kind: fault.Crash, On: peer, At: at, For: max(ttl/100, 1)}
-		return drill{faults: []scenario.Fault{crash}, rounds: []clock.Duration{at - beat(ttl), at + beat(ttl), at + 2*ttl}}
+		return disruption{faults: []scenario.Fault{crash}, rounds: []clock.Duration{at - beat(ttl), at + beat(ttl), at + 2*ttl}}
 	}
 }
 
 // variants returns how many runs it takes until each action has come first with two seeds, up to the cap. The seed decides
 // which replica the load balancer picks.
-func (d *drillPlanner) variants() int {
+func (d *disruptionPlanner) variants() int {
 	most := 0
 	for _, names := range d.actions {
 		most = max(most, len(names))
 	}
-	return min(max(2*most, 1), maxDrillVariants)
+	return min(max(2*most, 1), maxDisruptionVariants)
 }
 
-// inputs returns the pinned inputs for the rounds of the nth variant of a drill.
-func (d *drillPlanner) inputs(rounds []clock.Duration, nth int) drawn.Inputs {
+// inputs returns the pinned inputs for the rounds of the nth variant of a disruption.
+func (d *disruptionPlanner) inputs(rounds []clock.Duration, nth int) drawn.Inputs {
 	var args []drawn.Value // an action draws only those with its own labels
 	for _, label := range slices.Sorted(maps.Keys(d.args)) {
 		args = append(args, d.args[label]...)
@@ -244,22 +245,22 @@ func (d *drillPlanner) inputs(rounds []clock.Duration, nth int) drawn.Inputs {
 	return all
 }
 
-// planDrills plans the drills, once the runs without faults are made.
-func (d *drillPlanner) planDrills() {
+// planDisruptions plans the disruptions, once the runs without faults are made.
+func (d *disruptionPlanner) planDisruptions() {
 	if d.base.Service == nil {
 		return
 	}
 	all := replicasOf(&d.base)
 	if len(d.dependencies()) > 0 {
-		d.planDrill("all replicas", searchplan.ServiceOutage, d.variants(), d.outage(all, true))
-		d.planDrill("all replicas without refusals", searchplan.ServiceOutage, 1, d.outage(all, false))
+		d.planDisruption("all replicas", searchplan.ServiceOutage, d.variants(), d.outage(all, true))
+		d.planDisruption("all replicas without refusals", searchplan.ServiceOutage, 1, d.outage(all, false))
 	}
 	if len(d.dependencies()) > 0 && len(all) > 1 {
-		d.planDrill(all[0], searchplan.ServiceOutage, d.variants(), d.outage(all[:1], true))
+		d.planDisruption(all[0], searchplan.ServiceOutage, d.variants(), d.outage(all[:1], true))
 	}
-	d.planDrill("all replicas after actions", searchplan.Deploy, d.variants(), d.deployAfterActions)
+	d.planDisruption("all replicas after actions", searchplan.Deploy, d.variants(), d.deployAfterActions)
 	if len(d.actions) > 0 {
-		d.planDrill("all replicas under requests", searchplan.Deploy, d.variants(), d.deployUnderRequests)
+		d.planDisruption("all replicas under requests", searchplan.Deploy, d.variants(), d.deployUnderRequests)
 	}
 	const restartsOfEachPeer = 4
 	for _, peer := range all {
@@ -267,13 +268,13 @@ func (d *drillPlanner) planDrills() {
 			continue
 		}
 		for nth := range restartsOfEachPeer {
-			d.planDrill(peer, searchplan.QuickRestart, 1, d.quickRestart(peer, nth+1))
+			d.planDisruption(peer, searchplan.QuickRestart, 1, d.quickRestart(peer, nth+1))
 		}
 	}
 }
 
-// planDrill plans a run for each variant of one drill. No further fault or measurement follows from such a run.
-func (d *drillPlanner) planDrill(name, kind string, variants int, timetable func(ttl clock.Duration) drill) {
+// planDisruption plans a run for each variant of one disruption. No further fault or measurement follows from such a run.
+func (d *disruptionPlanner) planDisruption(name, kind string, variants int, timetable func(ttl clock.Duration) disruption) {
 	isAllowed := d.scope.settings.Allows("partition")
 	switch kind {
 	case searchplan.Deploy:
@@ -286,20 +287,20 @@ func (d *drillPlanner) planDrill(name, kind string, variants int, timetable func
 		return
 	}
 	for nth := range variants {
-		d.agenda.plan(&searchplan.Entry{Subject: searchplan.Machine, Name: name, Fault: kind}, priority{tier: drills}, func() searchplan.Reason {
-			sc, ok := d.drillScenario(timetable, nth)
+		d.agenda.plan(&searchplan.Entry{Subject: searchplan.Machine, Name: name, Fault: kind}, priority{tier: disruptions}, func() searchplan.Reason {
+			sc, ok := d.scenarioOf(timetable, nth)
 			if !ok {
 				return searchplan.NoRoom
 			}
-			sc.About = kind + " of " + name // so each drill gets a run with probes
+			sc.About = kind + " of " + name // so each disruption gets a run with probes
 			d.runs.Try(sc)
 			return searchplan.OK
 		})
 	}
 }
 
-// drillScenario returns the nth variant of a drill. If the length of the space leaves no room, it tries a shorter timetable.
-func (d *drillPlanner) drillScenario(timetable func(ttl clock.Duration) drill, nth int) (_ scenario.Scenario, ok bool) {
+// scenarioOf returns the nth variant of a disruption. If the run is too short, it tries a shorter timetable.
+func (d *disruptionPlanner) scenarioOf(timetable func(ttl clock.Duration) disruption, nth int) (_ scenario.Scenario, ok bool) {
 	base := d.base
 	for _, ttl := range []clock.Duration{base.Lock.TTL, base.Lock.TTL / 3, base.Lock.TTL / 10} {
 		t := timetable(ttl)

@@ -25,10 +25,10 @@ import (
 	"driftlock/sim/simtest"
 )
 
-// beforeCalls is more runs than the search of these tests makes until it has done its drills.
+// beforeCalls is more runs than the search of these tests makes until it has done its disruptions.
 const beforeCalls = 30
 
-func isDrill(sc sim.Scenario) bool {
+func isDisruption(sc sim.Scenario) bool {
 	return strings.HasPrefix(sc.About, searchplan.ServiceOutage) || strings.HasPrefix(sc.About, searchplan.Deploy)
 }
 
@@ -84,7 +84,7 @@ func TestDeployJustAfterAnAction(t *testing.T) {
 	firstRuns(t, beforeCalls, inMemory(), writesBehind(true), users...).hasNoFailedRun(t, `with a deploy: 4`)
 }
 
-func TestDrillsAreFewAndInsideTheSpace(t *testing.T) {
+func TestDisruptionsAreFewAndInsideTheSpace(t *testing.T) {
 	onMachines(t)
 	for name, c := range map[string]struct {
 		sp               sim.Space
@@ -100,7 +100,7 @@ func TestDrillsAreFewAndInsideTheSpace(t *testing.T) {
 		users := shopUsers(asksFor("a", "b", "c", "d"))
 		j := watched(newJudge(t, breaker(0), users...), func(sc sim.Scenario) {
 			isOver = isOver || len(sc.Aimed) > 0 && sc.Aimed[0].Kind == fault.CrashAfter
-			if isDrill(sc) {
+			if isDisruption(sc) {
 				outages, deploys = outages+len(sc.Network.Cuts), deploys+min(len(sc.Faults), 1)
 			}
 		})
@@ -116,8 +116,8 @@ func TestCheapFaultsComeFirst(t *testing.T) {
 	var order []string
 	j := watched(newJudge(t, everyTenSeconds(5*time.Second)), func(sc sim.Scenario) {
 		switch {
-		case isDrill(sc):
-			order = append(order, "drill")
+		case isDisruption(sc):
+			order = append(order, "disruption")
 		case len(sc.Aimed) > 0 && sc.Aimed[0].Kind != fault.Tick:
 			order = append(order, string(sc.Aimed[0].Kind))
 		case len(sc.Network.Cuts) > 0:
@@ -127,7 +127,7 @@ func TestCheapFaultsComeFirst(t *testing.T) {
 		}
 	})
 	searchtest.AimWhile(search.New(j, space.Space(durable()), search.Config{}), func() bool { return !slices.Contains(order, fault.CrashAfter) })
-	if got, want := slices.Compact(order), []string{"silence", "step", "drill", "outage", "crash-after"}; !slices.Equal(got, want) {
+	if got, want := slices.Compact(order), []string{"silence", "step", "disruption", "outage", "crash-after"}; !slices.Equal(got, want) {
 		t.Errorf("the order is %v, want %v", got, want)
 	}
 }
