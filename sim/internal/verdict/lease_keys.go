@@ -9,10 +9,10 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file finds the keys that back a lease. If c1 has acquired with the value "x" on A and B, those are the keys with that value.
+// This file finds the keys that back a lease. If c1 has acquired with the value "x" on A and B, those are the keys of "x".
 // The lease keeps rivals out for as long as enough of them last.
 
-// Keepers names the nodes that have the key of an owner at an instant, such as "A and B". The lifetimes must include all of that owner.
+// Keepers names the nodes that have the key of an owner at an instant, such as "A and B". It needs all of that owner's keys.
 func Keepers(sc *scenario.Scenario, lifetimes iter.Seq[*Block], owner, key string, at int64) string {
 	var nodes, former []string
 	for b := range lifetimes {

@@ -84,7 +84,6 @@ func (log *leaseLog) noteFenced(e *history.Event) {
 	}
 }
 
-// endTrust ends trust in the leases to which an event puts an end.
 func (log *leaseLog) endTrust(e *history.Event) {
 	switch e.Kind {
 	case history.Over: // all code stops

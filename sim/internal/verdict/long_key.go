@@ -33,7 +33,7 @@ func noteLongKey(c *Checker) {
 	}
 }
 
-// nextNamedKey returns when the client of the nth key next sets another named key, or Never. Its later work rests on that key.
+// nextNamedKey returns when the nth key's client next sets another named key, or Never. Its later work rests on that key.
 func nextNamedKey(c *Checker, n int) int64 {
 	b, client := &c.Blocks[n], c.keyLog.origin(&c.Blocks[n]).Client
 	for i := n + 1; i < len(c.Blocks); i++ {
