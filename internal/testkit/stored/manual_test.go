@@ -19,20 +19,28 @@ func TestManualOfLastRelease(t *testing.T) {
 	manual := checkOut(t, releases[len(releases)-1])
 	for _, c := range []struct {
 		page, test string
-		edit       []string // pairs of old and new text
+		edit       []string // the old text and the new one
 		failure    string   // empty if the test passes
 	}{
 		{"README.md", "TestDrift", nil, "trusted-too-long"},
-		{"README.md", "TestDrift", []string{`Factor("0.01")`, `Factor("0.02")`}, ""},
-		{"README.md", "TestPause", nil, `entered the critical section "work"`},
+		{"README.md", "TestDrift", []string{"Factor(0.01)", "Factor(0.02)"}, ""},
+		{"docs/properties.md", "TestPause", nil, `entered the critical section "work"`},
 		{"docs/properties.md", "TestExport", nil, "two-holders"},
 		{"docs/properties.md", "TestExport", []string{"9980*", "9800*"}, ""},
-		{"docs/properties.md", "TestJob", nil, "the job has outlasted its lock"},
+		// The job of 9 s failed only with a node timeout that production lacks, as the changelog says.
+		{"docs/properties.md", "TestJob", nil, ""},
+		{"docs/properties.md", "TestJob", []string{"9 * time.Second", "9700 * time.Millisecond"}, "has outlasted its lock"},
 		{"docs/tutorial.md", "TestTopUp", nil, "foreign-delete"},
 		{"docs/testing.md", "TestProfiles", nil, ""},
 	} {
 		t.Run(c.test, func(t *testing.T) {
-			page := strings.NewReplacer(c.edit...).Replace(read(t, filepath.Join(manual, c.page)))
+			page := read(t, filepath.Join(manual, c.page))
+			if c.edit != nil {
+				if !strings.Contains(page, c.edit[0]) {
+					t.Fatalf("%s doesn't have %q", c.page, c.edit[0])
+				}
+				page = strings.ReplaceAll(page, c.edit[0], c.edit[1])
+			}
 			dir := moduleOfPrograms(t, page)
 			got := run(t, dir, "go", "test", "-vet=off", "-v", "-run=^"+c.test+"$", "-rapid.seed=1")
 			want := "--- PASS: " + c.test + " "

@@ -18,6 +18,7 @@ import (
 	schedule3d8ad19f "driftlock/stored/workloads/3d8ad19f/schedule"
 	tests3d8ad19f "driftlock/stored/workloads/3d8ad19f/tests"
 	token3d8ad19f "driftlock/stored/workloads/3d8ad19f/token"
+	tests46022766 "driftlock/stored/workloads/46022766/tests"
 	tests59fd829a "driftlock/stored/workloads/59fd829a/tests"
 	tests69189102 "driftlock/stored/workloads/69189102/tests"
 	tests6b4fa8af "driftlock/stored/workloads/6b4fa8af/tests"
@@ -48,6 +49,7 @@ var testsByFolder = map[string][]testing.InternalTest{
 	"3d8ad19f/schedule":     schedule3d8ad19f.Tests,
 	"3d8ad19f/tests":        tests3d8ad19f.Tests,
 	"3d8ad19f/token":        token3d8ad19f.Tests,
+	"46022766/tests":        tests46022766.Tests,
 	"59fd829a/tests":        tests59fd829a.Tests,
 	"69189102/tests":        tests69189102.Tests,
 	"6b4fa8af/tests":        tests6b4fa8af.Tests,
