@@ -24,7 +24,6 @@ func TestPglock(t *testing.T) {
 	compare(t, "pglock", simlock.Lock{
 		Open: openPglock, Options: []sim.Option{simpg.Host(t, "db", createLockTable)},
 		Waits: true, AutoRenews: true, NoticesWithin: simlock.Never,
-		Known: map[simlock.Property]string{simlock.FreeAfterRelease: "Do leaves the row if the work ends during a heartbeat"},
 	})
 }
 
