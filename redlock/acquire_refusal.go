@@ -14,9 +14,9 @@ import (
 
 // What an attempt that has failed tells its caller, and the other processes.
 
-// pleaForTurn returns the message with which the release of a failed attempt asks other processes to give way. It is
+// fairnessRequestFor returns the message with which the release of a failed attempt asks other processes to give way. It is
 // empty unless this process has been losing for a while. See [WithTurns].
-func (l *core) pleaForTurn(ctx context.Context, key string, outcome lease.Outcome, took time.Duration) string {
+func (l *core) fairnessRequestFor(ctx context.Context, key string, outcome lease.Outcome, took time.Duration) string {
 	if outcome != lease.Refused || broadcast.Ended(ctx) { // took is no round trip, or the call is leaving
 		return ""
 	}

@@ -110,8 +110,8 @@ func Unix(t testing.TB) {
 // Skip skips a test, and says so even without -v. What names the kind of test, and how to run it.
 func Skip(t testing.TB, what string) {
 	t.Helper()
-	_, told := announced.LoadOrStore(what, true)
-	if !told && !testing.Verbose() {
+	_, wasAnnounced := announced.LoadOrStore(what, true)
+	if !wasAnnounced && !testing.Verbose() {
 		announce(what)
 	}
 	t.Skip("skipped " + what)

@@ -21,7 +21,7 @@ type overrun struct {
 	isEndless bool          // the trial has ended before the holder has stopped, so length is no measurement
 }
 
-const cureOfOverrun = "end the lease at a deadline that counts from before its last successful request, " +
+const adviceForOverrun = "end the lease at a deadline that counts from before its last successful request, " +
 	"or set NoticesWithin to accept the overlap"
 
 func (o overrun) String() string {
@@ -91,15 +91,15 @@ func (s *suite) overrun(t *testing.T) overrun {
 	return *s.knownOverrun
 }
 
-// leaseCure returns the config.Suite.LeaseCure of a property.
-func (s *suite) leaseCure(t *testing.T, p Property) string {
+// leaseAdvice returns the config.Suite.LeaseCure of a property.
+func (s *suite) leaseAdvice(t *testing.T, p Property) string {
 	measuresMargins := p == Margin || p == LossNoticed || p == Exclusion
 	onlyTrustsTTL := p == Exclusion && s.NoticesWithin > 0
 	if !measuresMargins || onlyTrustsTTL || isReplay() {
 		return ""
 	}
 	if o := s.overrun(t); o.length > s.NoticesWithin {
-		return fmt.Sprintf("%v; %s", o, cureOfOverrun)
+		return fmt.Sprintf("%v; %s", o, adviceForOverrun)
 	}
 	return ""
 }

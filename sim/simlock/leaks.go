@@ -60,9 +60,9 @@ func leakRoles(goesOn func(began percent) bool) []role {
 	return []role{owner, rival}
 }
 
-// judgeOfPiles returns a config.Config.IsEndless. A go statement leaks if one of its goroutines outlasts the longest calm
-// time, and if their number grows with the rounds, and then grows again. A pool that starts a worker for each task looks
-// the same until it is full. Each trial is made once, and only if a suspect has got that far.
+// judgeOfPiles returns a config.Config.IsEndless. A go statement leaks if one of its goroutines outlasts the longest
+// recovery period, and if their number grows with the rounds, and then grows again. A pool that starts a worker for each
+// task looks the same until it is full. Each trial is made once, and only if a suspect has got that far.
 func (l Lock) judgeOfPiles(t *testing.T) func(goStatement uintptr) bool {
 	const growth = 3
 	trial := func(rounds percent, calm time.Duration) func() census {

@@ -33,7 +33,7 @@ const refusing, silently = true, false
 // a fault of the network, the server keeps such a lock until TCP gives up, and no client can help that.
 func (l Lock) hasSessions() bool { return l.Session || len(world.RulesOf(l.Options...).Stores) > 0 }
 
-// beforeRace is when a fault begins that strikes the requests made at raceTime.
+// beforeRace is when a fault begins that hits the requests made at raceTime.
 func (l Lock) beforeRace() clock.Duration {
 	return l.inScenario(raceTime) - clock.Duration(l.roundTrip()/4)
 }
@@ -151,8 +151,8 @@ func (c *client) isDisturbed(asked, ends time.Duration) bool {
 	byCut := func(cut network.Cut) bool { return time.Duration(cut.At) <= ends && !c.lock.isMinorityDown(cut) }
 	byMessage := func(a scenario.Aimed) bool {
 		isSlight := 0 < a.For && a.For <= c.lock.inScenario(slightDelay)
-		hasStruckRelease := c.endings().hasReleaseBetween(time.Duration(a.From), asked)
-		isHarmless := isSlight && hasStruckRelease && (recovers || c.outlastsSlowRelease)
+		hasHitRelease := c.endings().hasReleaseBetween(time.Duration(a.From), asked)
+		isHarmless := isSlight && hasHitRelease && (recovers || c.outlastsSlowRelease)
 		return time.Duration(a.From) <= ends && !isHarmless
 	}
 	return slices.ContainsFunc(sc.Faults, byFault) || slices.ContainsFunc(sc.Network.Cuts, byCut) ||

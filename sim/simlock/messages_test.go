@@ -144,12 +144,12 @@ func TestHolderThatDoesNotStop(t *testing.T) {
 }
 
 func TestSilentServerUsesUpTheTTL(t *testing.T) {
-	const cure = ". Give each server a timeout"
+	const advice = ". Give each server a timeout"
 	run{lock: "slow-grant", properties: simlock.MinorityDown}.expect(t, false,
-		`with only A down and silent: the grant has taken 15\.\d+s, which uses up the TTL of 10s`+cure)
+		`with only A down and silent: the grant has taken 15\.\d+s, which uses up the TTL of 10s`+advice)
 	run{lock: "slower-grant", properties: simlock.MinorityDown}.expect(t, false, "the grant has taken 1m40")
 	run{lock: "endless-grant", properties: simlock.MinorityDown}.expect(t, false,
-		`with only A down and silent, a call for a free lock has not returned after \S+s`+cure)
+		`with only A down and silent, a call for a free lock has not returned after \S+s`+advice)
 }
 
 func TestRerunOfMarginRunsOnlyItsFile(t *testing.T) {

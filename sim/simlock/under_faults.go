@@ -97,7 +97,7 @@ func lossNoticed(l Lock) []experiment {
 // recoveryTime is for how long a lock may refuse its clients when the faults are over.
 func (l Lock) recoveryTime() time.Duration { return max(12*l.TTL, time.Minute) }
 
-// freeAfterFaults demands a grant in the calm time, for each client that is up then.
+// freeAfterFaults requires a grant in the recovery period, for each client that is up then.
 func freeAfterFaults(l Lock) []experiment {
 	sp := l.faultySpace().Length(4 * l.TTL).Recovery(l.recoveryTime())
 	if l.Session { // the server keeps the lock of a silent connection
@@ -108,13 +108,13 @@ func freeAfterFaults(l Lock) []experiment {
 		var group sync.WaitGroup
 		defer group.Wait()
 		group.Go(func() { c.useUntilRecovered(&state) })
-		if c.awaitCalm() {
+		if c.awaitRecoveryPeriod() {
 			c.p.Eventually("a free lock is granted", func() error { return state.check(c.p) })
 		}
 	})}}
 }
 
-// A recovery is what a client's calls in the calm time have come to.
+// A recovery is what a client's calls in the recovery period have come to.
 type recovery struct{ last atomic.Pointer[error] }
 
 func (r *recovery) check(p *sim.Process) error {
@@ -134,7 +134,7 @@ func (c *client) useUntilRecovered(state *recovery) {
 			h.release()
 		}
 	}
-	c.awaitCalm()
+	c.awaitRecoveryPeriod()
 	for c.backOff() {
 		h, err := c.acquire(takeover)
 		if err == nil {
@@ -147,8 +147,8 @@ func (c *client) useUntilRecovered(state *recovery) {
 	}
 }
 
-// awaitCalm waits until the faults are over, and reports whether the program goes on.
-func (c *client) awaitCalm() bool {
+// awaitRecoveryPeriod waits until the faults are over, and reports whether the program goes on.
+func (c *client) awaitRecoveryPeriod() bool {
 	calm := time.Duration(rules.CalmFrom(c.p.Scenario()))
 	for c.isRunning() && c.p.TrueTime() <= calm {
 		c.sleepFor(calm - c.p.TrueTime() + c.lock.duration(promptly))

@@ -283,13 +283,13 @@ func lostAfterWait() simlock.Lock {
 }
 
 func TestDeadlineThatIncludesTheWait(t *testing.T) {
-	const cure = ". Count it from before the attempt that succeeds"
+	const advice = ". Count it from before the attempt that succeeds"
 	for lock, failure := range map[string]string{
 		"counts-from-call": "Deadline has passed",
 		"lost-after-wait":  "over as soon as it is granted",
 	} {
 		r := run{lock: lock, properties: simlock.Renewal, folder: t.TempDir()}
-		r.expect(t, false, "renewal failed the lock is lost after a wait: .* "+failure+cure)
+		r.expect(t, false, "renewal failed the lock is lost after a wait: .* "+failure+advice)
 		r.expect(t, false, "which an earlier run has saved")
 	}
 }

@@ -35,7 +35,7 @@ type call struct {
 	answered uint8            // how many of them did not fail
 	done     uint8            // how many of them said Done
 	left     bool             // the caller reads no replies any more
-	heard    uint64           // the nodes that replied: one bit each
+	replied  uint64           // the nodes that replied: one bit each
 	stuck    uint64           // the nodes that are stuck
 	silent   uint64           // the nodes of which the caller knows that they did not answer in time
 }
@@ -79,7 +79,7 @@ func (c *call) run(yield func(protocol.Reply) bool) {
 	defer c.alarm.Free()
 	var over error // why the wait is over
 	for {
-		replies, heard, enough := c.collect(read, stuck)
+		replies, replied, enough := c.collect(read, stuck)
 		for _, r := range replies {
 			read++
 			if !yield(r) {
@@ -93,7 +93,7 @@ func (c *call) run(yield func(protocol.Reply) bool) {
 			over = protocol.ErrClosed
 		}
 		if over != nil {
-			c.giveUp(heard, over, yield)
+			c.giveUp(replied, over, yield)
 			return
 		}
 		over = c.wait()
@@ -151,11 +151,11 @@ func (c *call) grantOvertime() (time.Duration, error) {
 	now := t.now()
 	wait := broadcast.Wait{Timeout: c.timeout, Waited: now - c.began, Silence: forever}
 	c.mu.Lock()
-	heard := c.heard
+	replied := c.replied
 	wait.Settled = c.req.Op == protocol.OpRelease && broadcast.Decided(len(t.routes), int(c.answered), int(c.done))
 	c.mu.Unlock()
 	for i := range t.routes {
-		if heard>>i&1 == 0 {
+		if replied>>i&1 == 0 {
 			wait.Silence = min(wait.Silence, c.workerAt(i).checkSilence(now, c.timeout))
 		}
 	}
@@ -182,8 +182,8 @@ func starved(timeout time.Duration) bool {
 }
 
 // giveUp yields a failure for each node that has not replied.
-func (c *call) giveUp(heard uint64, why error, yield func(protocol.Reply) bool) {
-	protocol.Silence(len(c.transport.routes), heard, why, func(r protocol.Reply) bool {
+func (c *call) giveUp(replied uint64, why error, yield func(protocol.Reply) bool) {
+	protocol.Silence(len(c.transport.routes), replied, why, func(r protocol.Reply) bool {
 		if why == protocol.ErrNoAnswer { // the other reasons say nothing about the node
 			c.silent |= 1 << r.Node
 			r.Err = c.workerAt(r.Node).noAnswer()
@@ -200,16 +200,16 @@ func (c *call) wake() {
 }
 
 // collect returns the replies after the first ones, which the caller has read, and which nodes have
-// replied. Enough means that the caller has heard enough, if these nodes are stuck.
-func (c *call) collect(read int, stuck uint64) (replies []protocol.Reply, heard uint64, enough bool) {
+// replied. Enough means that the caller has enough replies, if these nodes are stuck.
+func (c *call) collect(read int, stuck uint64) (replies []protocol.Reply, replied uint64, enough bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.stuck = stuck
-	return c.replies[read:], c.heard, c.enough()
+	return c.replies[read:], c.replied, c.enough()
 }
 
 func (c *call) enough() bool {
-	return protocol.Enough(len(c.transport.routes), int(c.answered), c.heard, c.stuck)
+	return protocol.Enough(len(c.transport.routes), int(c.answered), c.replied, c.stuck)
 }
 
 // callerLeft reports whether the caller has stopped waiting.
@@ -225,7 +225,7 @@ func (c *call) Receive(r protocol.Reply) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.replies = append(c.replies, r)
-	c.heard |= 1 << r.Node
+	c.replied |= 1 << r.Node
 	if r.Status != protocol.Failed {
 		c.answered++
 	}

@@ -5,7 +5,7 @@ import "driftlock/internal/lock/batchsize"
 // A Config says which of its means a transport may use. The zero Config allows none that needs real time, or a goroutine
 // that the transport's clock has not started. It lacks only the limits of batches.
 type Config struct {
-	// Subscribes lets waiters hear of releases from the nodes. Otherwise they poll.
+	// Subscribes lets waiters learn of releases from the nodes. Otherwise they poll.
 	Subscribes bool
 
 	// Probes lets the transport use a node's methods of [RedisServer]. It then probes a silent connection, gives each

@@ -19,7 +19,7 @@ type runIDCheck struct {
 	node   identifier
 	index  int
 	first  *sync.Map             // the index of the first node with each ID
-	result atomic.Pointer[error] // nil until the node has told its ID
+	result atomic.Pointer[error] // nil until the node has reported its ID
 }
 
 // EnableRunIDChecks turns the check on. The transport must not have been used yet.

@@ -14,33 +14,35 @@ import (
 // confirmation as a release: behind a wrapper, that would use up an attempt of the retry policy and skip its backoff.
 type subscriber interface {
 	// Subscribe is Listen, but also calls subscribed each time that the subscription has begun to work. It passes on the
-	// text of each message, and so reports pleas too.
-	Subscribe(key string, heard func(message string), subscribed func()) (stop func())
+	// text of each message, and so reports fairness requests too.
+	Subscribe(key string, onMessage func(message string), subscribed func()) (stop func())
 }
 
 // ListenOf returns the function by which a node or transport reports releases; nil if it has none.
-func ListenOf(source any) func(key string, heard func(message string), subscribed func()) (stop func()) {
+func ListenOf(source any) func(key string, onMessage func(message string), subscribed func()) (stop func()) {
 	switch l := source.(type) {
 	case subscriber:
 		return l.Subscribe
-	case broadcast.PleaListener:
-		return func(key string, heard func(string), _ func()) func() { return l.ListenWithPleas(key, heard) }
+	case broadcast.FairnessListener:
+		return func(key string, onMessage func(string), _ func()) func() { return l.ListenWithFairness(key, onMessage) }
 	case protocol.Listener:
-		return func(key string, heard func(string), _ func()) func() { return l.Listen(key, func() { heard("") }) }
+		return func(key string, onMessage func(string), _ func()) func() {
+			return l.Listen(key, func() { onMessage("") })
+		}
 	}
 	return nil
 }
 
 // Listen implements Listener.
 func (t *Transport) Listen(key string, released func()) (stop func()) {
-	return t.Subscribe(key, broadcast.SkipPleas(released), func() {})
+	return t.Subscribe(key, broadcast.SkipFairnessRequests(released), func() {})
 }
 
 // Subscribe implements subscriber.
 //
 // Of the nodes' first confirmations, it reports only the one that completes a quorum. Every holder has its key on one of
 // those nodes, so a single extra attempt is enough.
-func (t *Transport) Subscribe(key string, heard func(string), subscribed func()) (stop func()) {
+func (t *Transport) Subscribe(key string, onMessage func(string), subscribed func()) (stop func()) {
 	if !t.config.Subscribes {
 		return func() {}
 	}
@@ -55,7 +57,7 @@ func (t *Transport) Subscribe(key string, heard func(string), subscribed func())
 			}
 		}
 		if listen := ListenOf(r.node); listen != nil {
-			stops = append(stops, listen(key, heard, confirmed))
+			stops = append(stops, listen(key, onMessage, confirmed))
 		}
 	}
 	return func() {

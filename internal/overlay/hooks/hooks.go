@@ -45,7 +45,7 @@ func CloseFiles() { Runtime.(interface{ CloseFiles() }).CloseFiles() }
 
 // Goroutine returns the number that the caller has in stack traces, or 0 if the runtime does not tell it.
 func Goroutine() uint64 {
-	if r, tells := Runtime.(interface{ GoroutineID() uint64 }); tells {
+	if r, hasID := Runtime.(interface{ GoroutineID() uint64 }); hasID {
 		return r.GoroutineID()
 	}
 	return 0
@@ -138,10 +138,10 @@ type System interface {
 	// WantsDescriptor is called before the method File of a Socket fails.
 	WantsDescriptor()
 
-	// CallFails is told of the error of a real system call, with its first argument if that is known.
+	// CallFails is notified of the error of a real system call, with its first argument if that is known.
 	CallFails(err error, fd uintptr)
 
-	// UsesPath is told of each path that package os opens, looks up or creates. Writes is true for a call that
+	// UsesPath is notified of each path that package os opens, looks up or creates. Writes is true for a call that
 	// would create the path if it were missing.
 	UsesPath(name string, creates, writes bool)
 

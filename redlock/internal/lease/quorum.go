@@ -46,7 +46,7 @@ type Tally struct {
 	via     Via
 	needed  int // how many must say yes
 	spare   int // how many may refuse without a loss
-	heard   Nodes
+	replied Nodes
 	answers [WrongType + 1]uint8
 }
 
@@ -59,7 +59,7 @@ func (l *Lease) NewTally(op Op, via Via) Tally {
 
 // Count adds a node's answer to v. It returns false if there is no such node, or if it has answered already.
 func (l *Lease) Count(v *Tally, node int, a Answer) (counted bool) {
-	if node < 0 || node >= v.via.Nodes || v.heard.Has(node) {
+	if node < 0 || node >= v.via.Nodes || v.replied.Has(node) {
 		return false
 	}
 	if a == Yes && l.Probation(v.via).Has(node) {
@@ -67,7 +67,7 @@ func (l *Lease) Count(v *Tally, node int, a Answer) (counted bool) {
 	}
 	// A backfill may have raised it. But that node may have refused before it got the key, which proves no loss.
 	v.needed, _ = l.thresholds(v.op, v.via)
-	v.heard |= 1 << node
+	v.replied |= 1 << node
 	v.answers[a]++
 	return true
 }
@@ -79,7 +79,7 @@ func (v *Tally) Said(a Answer) int { return int(v.answers[a]) }
 func (v *Tally) Needed() int { return v.needed }
 
 // Pending returns how many nodes have neither answered nor failed.
-func (v *Tally) Pending() int { return v.via.Nodes - v.heard.Len() }
+func (v *Tally) Pending() int { return v.via.Nodes - v.replied.Len() }
 
 func (v *Tally) refused() int { return v.Said(Gone) + v.Said(Others) + v.Said(WrongType) }
 

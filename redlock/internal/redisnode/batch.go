@@ -71,7 +71,7 @@ func (b *batch) repeatWithText() (again []*command) {
 func (b *batch) setReply(reply *protocol.Reply, req *protocol.Request, c *command) {
 	*reply = c.reply()
 	reply.Life = c.life
-	demandDate(req, reply)
+	requireDate(req, reply)
 	if c.Err() == nil {
 		return
 	}

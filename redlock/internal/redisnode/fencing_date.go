@@ -7,9 +7,9 @@ import (
 	"driftlock/internal/lock/simhook"
 )
 
-// demandDate is how a Redis node treats a token that was not taken from the date, because a wrapper has hidden the node
+// requireDate is how a Redis node treats a token that was not taken from the date, because a wrapper has hidden the node
 // from its lock. It tells the lock, and calls the token too low. The call then releases the key, and asks again at once.
-func demandDate(req *protocol.Request, reply *protocol.Reply) {
+func requireDate(req *protocol.Request, reply *protocol.Reply) {
 	if req.Extra.HidesRedis == nil || DateForTokens().IsZero() {
 		return
 	}

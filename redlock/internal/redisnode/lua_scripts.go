@@ -49,8 +49,9 @@ if ARGV[2] == 'wake' then
 end
 return 1`)
 
-	// pleaScript releases an attempt that has failed, and publishes a plea whoever holds the key. See WithTurns.
-	pleaScript = newScript(`
+	// fairnessScript releases an attempt that has failed, and publishes a fairness request whoever holds the key. See
+	// WithTurns.
+	fairnessScript = newScript(`
 redis.pcall('spublish', KEYS[1], ARGV[2])` + ifHeld + `
 redis.call('del', KEYS[1])
 return 1`)

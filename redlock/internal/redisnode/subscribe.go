@@ -26,21 +26,22 @@ const (
 
 // Listen implements Listener. A release publishes a message on the channel that has the name of the key.
 func (n *Node) Listen(key string, released func()) (stop func()) {
-	return n.Subscribe(key, broadcast.SkipPleas(released), func() {})
+	return n.Subscribe(key, broadcast.SkipFairnessRequests(released), func() {})
 }
 
-// Subscribe is Listen, but also reports pleas, and calls subscribed each time that the subscription has begun to work.
+// Subscribe is Listen, but also reports fairness requests, and calls subscribed each time that the subscription has begun
+// to work.
 //
 // A subscription that ends is renewed with backoff. The channels of go-redis would dial ten times a second if a proxy
 // closes every connection that subscribes.
-func (n *Node) Subscribe(key string, heard func(string), subscribed func()) (stop func()) {
+func (n *Node) Subscribe(key string, onMessage func(string), subscribed func()) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := n.subscriptions.add(ctx)
 	go func() {
 		defer ended()
 		for backoff := firstResubscribe; ; backoff = min(2*backoff, longestResubscribe) {
 			began := time.Now()
-			if err := n.subscribe(ctx, key, heard, subscribed); errors.Is(err, redis.ErrClosed) {
+			if err := n.subscribe(ctx, key, onMessage, subscribed); errors.Is(err, redis.ErrClosed) {
 				return
 			}
 			if time.Since(began) > backoff+time.Second { // it has worked
@@ -54,9 +55,9 @@ func (n *Node) Subscribe(key string, heard func(string), subscribed func()) (sto
 	return cancel
 }
 
-// subscribe calls heard for each message until ctx ends or the connection fails. It returns nil if the key has
+// subscribe calls onMessage for each message until ctx ends or the connection fails. It returns nil if the key has
 // moved to another shard, where Redis drops the subscription. The waiter's own attempts keep the map of slots fresh.
-func (n *Node) subscribe(ctx context.Context, key string, heard func(string), subscribed func()) error {
+func (n *Node) subscribe(ctx context.Context, key string, onMessage func(string), subscribed func()) error {
 	shard, patience := "", keepAliveEvery
 	if n.cluster != nil {
 		shard, patience = n.cluster.ShardOf(key), reloadEvery
@@ -86,7 +87,7 @@ func (n *Node) subscribe(ctx context.Context, key string, heard func(string), su
 		switch reply := reply.(type) {
 		case *redis.Message:
 			if !n.isForOtherDatabase(reply.Payload) {
-				heard(reply.Payload)
+				onMessage(reply.Payload)
 			}
 		case *redis.Subscription:
 			if !awaitsKeepAlive { // it is the first, or go-redis has changed the connection by itself
@@ -95,7 +96,7 @@ func (n *Node) subscribe(ctx context.Context, key string, heard func(string), su
 			isConfirmed, awaitsKeepAlive = true, false
 		}
 	}
-	heard("") // a release may have been missed
+	onMessage("") // a release may have been missed
 	return nil
 }
 

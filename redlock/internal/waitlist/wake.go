@@ -9,12 +9,12 @@ func (l *line) listen() {
 	q := l.owner
 	if q.Listen != nil && !q.closed && l.stop == nil && q.listening < q.MaxListening {
 		q.listening++
-		l.stop = q.Listen(l.key, l.hear, l.noteSubscribed)
+		l.stop = q.Listen(l.key, l.receive, l.noteSubscribed)
 	}
 }
 
-// HearsReleases begins to listen if the call's line may, and reports whether a release in another process will wake it.
-func (w *Waiter) HearsReleases() bool {
+// ReceivesReleases begins to listen if the call's line may, and reports whether a release in another process will wake it.
+func (w *Waiter) ReceivesReleases() bool {
 	l := w.line
 	l.owner.mu.Lock()
 	defer l.owner.mu.Unlock()
@@ -22,11 +22,11 @@ func (w *Waiter) HearsReleases() bool {
 	return l.stop != nil
 }
 
-// hear takes a message from the key's channel. A plea wakes no call, even without TakesTurns, because the key is still
-// held and the call would waste an attempt of its retry policy.
-func (l *line) hear(message string) {
-	if broadcast.IsPlea(message) {
-		l.notePlea(message)
+// receive takes a message from the key's channel. A fairness request wakes no call, even without TakesTurns, because the
+// key is still held and the call would waste an attempt of its retry policy.
+func (l *line) receive(message string) {
+	if broadcast.IsFairnessRequest(message) {
+		l.noteFairnessRequest(message)
 	} else {
 		l.owner.NoteRelease(l.key)
 	}

@@ -72,10 +72,10 @@ func isShared(v reflect.Value) bool {
 }
 
 // refuse keeps the problem that sorts first, so that the order of a map does not decide.
-func (c *copier) refuse(v reflect.Value, field, cure string) {
-	problem := fmt.Sprintf("it has a %v: %s", v.Type(), cure)
+func (c *copier) refuse(v reflect.Value, field, advice string) {
+	problem := fmt.Sprintf("it has a %v: %s", v.Type(), advice)
 	if field != "" {
-		problem = fmt.Sprintf("its field %s has a %v: %s", field, v.Type(), cure)
+		problem = fmt.Sprintf("its field %s has a %v: %s", field, v.Type(), advice)
 	}
 	if c.problem == "" || problem < c.problem {
 		c.problem = problem

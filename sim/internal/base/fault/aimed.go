@@ -6,7 +6,7 @@ import (
 )
 
 // This file has the table of the faults that wait for a call. A new kind needs a row. What it does belongs in
-// package strike, unless its traits already say that.
+// package inject, unless its traits already say that.
 
 // The kinds of scenario.Aimed, as scenario files spell them.
 const (
@@ -60,7 +60,7 @@ const (
 	Statement                    // that PostgreSQL is to execute for the call
 )
 
-// A Moment is when a fault strikes the Caller.
+// A Moment is when a fault hits the Caller.
 type Moment uint8
 
 const (
@@ -108,7 +108,8 @@ type AimedKind struct {
 	Rank, PeerRank int
 	Lengths        Length
 
-	// OptIn is set for a fault that a test of a service must ask for, as for one that lasts into the calm time. It says how.
+	// OptIn is set for a fault that a test of a service must ask for, as for one that lasts into the recovery period. It says
+	// how.
 	OptIn string
 }
 
@@ -227,10 +228,10 @@ func (k AimedKind) StrikesProgram() bool {
 // OnMessage reports whether the fault happens to the request or the reply.
 func (k AimedKind) OnMessage() bool { return k.Victim == Request || k.Victim == Reply }
 
-// InCode reports whether it waits for a place in the code, and not for a call to the world.
+// InCode reports whether it waits for a call site, and not for a call to the world.
 func (k AimedKind) InCode() bool { return k.Victim == Goroutine || k.Victim == Readings }
 
-// StrikesAsSent reports whether it strikes when its own client makes the call.
+// StrikesAsSent reports whether it is injected when its own client makes the call.
 func (k AimedKind) StrikesAsSent() bool {
 	return !k.InCode() && k.Victim != Commit && k.Victim != Receiver
 }

@@ -34,7 +34,7 @@ func (r Reader) readable(text []byte, err error) error {
 	return fmt.Errorf("%sgot %.40s, want %s", path, cmp.Or(string(bad.JSONValue), bad.JSONKind.String()), want)
 }
 
-// syntaxHint returns the cure for a common mistake in JSON, or "".
+// syntaxHint returns the remedy for a common mistake in JSON, or "".
 func syntaxHint(bad *jsontext.SyntacticError) string {
 	switch text := bad.Err.Error(); {
 	case strings.Contains(text, "invalid UTF-8"), strings.Contains(text, `'\x00'`):

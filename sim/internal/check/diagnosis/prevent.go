@@ -20,8 +20,8 @@ type assumption func(o *outcome.Outcome, vanishes func(scenario.Scenario) bool) 
 
 // A setter is a way to take a failure out of the space.
 type setter struct {
-	text string
-	cure string // the change of the code that would make it needless
+	text   string
+	advice string // the change of the code that would make it needless
 }
 
 // setters returns the setters under which a failure vanishes, each with the assumption that it states. Failing are other
@@ -30,7 +30,7 @@ func (d Diagnoser) setters(b *budget, o *outcome.Outcome, failing []scenario.Sce
 	type candidate struct {
 		try      assumption
 		violates func(scenario.Scenario) bool // nil: any scenario may
-		cure     string
+		advice   string
 	}
 	bound := driftBound{
 		margins:   d.margins().known(),
@@ -41,7 +41,7 @@ func (d Diagnoser) setters(b *budget, o *outcome.Outcome, failing []scenario.Sce
 	candidates := []candidate{
 		{d.durable, target.Forgets, "make the code tolerate a server that has lost its keys"},
 		drift,
-		{awake, suspends, suspendCure},
+		{awake, suspends, suspendAdvice},
 		{longerGrace, nil, "return sooner after a shutdown: give each call and wait a context that ends with it"},
 		{longerRecovery, nil, "make the code recover sooner, as with a shorter timeout, backoff or TTL"},
 	}
@@ -57,7 +57,7 @@ func (d Diagnoser) setters(b *budget, o *outcome.Outcome, failing []scenario.Sce
 		}
 		text := a.try(o, func(sc scenario.Scenario) bool { return d.vanishes(b, sc) })
 		if text != "" && !b.timedOut[preventing] { // a bisection that was cut short shows nothing
-			found = append(found, setter{text, a.cure})
+			found = append(found, setter{text, a.advice})
 		}
 	}
 	return found
@@ -109,15 +109,15 @@ func longerGrace(o *outcome.Outcome, vanishes func(scenario.Scenario) bool) stri
 	return ""
 }
 
-// longerRecovery tries to lengthen a calm time that the test has set, or that a scenario file has. Another scenario may
-// need more, so the length is a lower bound.
+// longerRecovery tries to lengthen a recovery period that the test has set, or that a scenario file has. Another scenario
+// may need more, so the length is a lower bound.
 func longerRecovery(o *outcome.Outcome, vanishes func(scenario.Scenario) bool) string {
 	if !o.FailsCheck() {
 		return ""
 	}
-	for calm := range judge.LongerRecoveries(o.Scenario.Service.Recovery, judge.LongestRecovery, 2) {
-		if vanishes(judge.WithRecovery(o.Scenario, calm)) {
-			return fmt.Sprintf("at least Recovery(%s) on the space, if the code may take that long to recover", prose.Literal(calm))
+	for recovery := range judge.LongerRecoveries(o.Scenario.Service.Recovery, judge.LongestRecovery, 2) {
+		if vanishes(judge.WithRecovery(o.Scenario, recovery)) {
+			return fmt.Sprintf("at least Recovery(%s) on the space, if the code may take that long to recover", prose.Literal(recovery))
 		}
 	}
 	return ""

@@ -56,7 +56,7 @@ func (w workAdviser) advise(why *explain.Explanation) {
 		why.Prevention = append(why.Prevention, s.text)
 	}
 	if len(why.Advice) == 0 && len(setters) > 0 {
-		why.Advice = []string{setters[0].cure}
+		why.Advice = []string{setters[0].advice}
 	}
 }
 

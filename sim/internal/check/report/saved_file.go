@@ -53,7 +53,7 @@ func forPage(o *outcome.Outcome, why *explain.Explanation) scenario.Scenario {
 	return Described(o.With(ForFile(o)), why)
 }
 
-// SavedCause returns the cause that the run's scenario was saved with, with the lines that are struck now, or nil.
+// SavedCause returns the cause that the run's scenario was saved with, with the lines that are hit now, or nil.
 func SavedCause(o *outcome.Outcome) *explain.Explanation {
 	if o.History == nil {
 		return nil

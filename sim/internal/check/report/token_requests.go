@@ -24,8 +24,8 @@ func tokenRequests(o *outcome.Outcome, all *timeline.Timeline) []*timeline.Reque
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(all.Requests), func(r *timeline.Request) bool {
-		isStruck := r.Struck && r.At <= o.At()
-		return r.IsQueued() || !isStruck && !r.Checked && !slices.Contains(producers, r)
+		isHit := r.Struck && r.At <= o.At()
+		return r.IsQueued() || !isHit && !r.Checked && !slices.Contains(producers, r)
 	})
 }
 

@@ -21,8 +21,8 @@ type Work struct {
 // Family returns the work without the numbers in its name.
 func (w Work) Family() Work { return Work{Family(w.Name), w.IsSection} }
 
-// A WorkKind is the work with one name. It also stands for what the same lines mark with a name of the same Family, as
-// "job-7" does for "job-8", because the numbers may differ from run to run.
+// A WorkKind is the work with one name. It also stands for what the same lines mark with a name that has the same
+// NamePattern, as "job-7" does for "job-8", because the numbers may differ from run to run.
 type WorkKind struct {
 	Work
 	Stack   uint64 // see callsite.Caller; 0: not known

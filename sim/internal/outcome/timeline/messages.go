@@ -75,11 +75,11 @@ func (k *ranking) addLastMessages() {
 	disturbed := k.disturbed()
 	k.add(last(disturbed, (*Request).isMissing))
 	k.add(last(disturbed, func(r *Request) bool { return r.IsOneWay && r.IsLate() }))
-	isTold := map[[2]int]bool{}
+	isReported := map[[2]int]bool{}
 	for _, r := range slices.Backward(k.before) {
 		link, isToItself := [2]int{r.Client, r.To}, r.To == k.h.Scenario.PlaceOf(r.Client)
-		if r.IsOneWay && r.Served.Happened() && !isToItself && !isTold[link] {
-			isTold[link] = true
+		if r.IsOneWay && r.Served.Happened() && !isToItself && !isReported[link] {
+			isReported[link] = true
 			k.add(r)
 		}
 	}

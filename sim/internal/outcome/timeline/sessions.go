@@ -79,7 +79,7 @@ func (r *Request) isConfirmed() bool {
 }
 
 // AdvisoryLocks returns the statements that have taken the advisory locks which sessions still have at the failure. It leaves out
-// the locks of a store that a fault has struck since, because their sessions may be gone.
+// the locks of a store that a fault has hit since, because their sessions may be gone.
 func (c *Timeline) AdvisoryLocks() (held []*Request) {
 	inTransaction := map[int]bool{}
 	for _, r := range c.Requests {
@@ -103,10 +103,10 @@ func (c *Timeline) AdvisoryLocks() (held []*Request) {
 		}
 	}
 	return slices.DeleteFunc(held, func(taken *Request) bool {
-		strikesStore := func(f scenario.Fault) bool {
+		hitsStore := func(f scenario.Fault) bool {
 			return f.On == c.h.Scenario.Place(taken.To) && taken.At <= int64(f.At) && int64(f.At) <= c.failure.At
 		}
-		return !c.isOpen(taken.Trip.Session, c.failure.Step) || slices.ContainsFunc(c.h.Scenario.Faults, strikesStore)
+		return !c.isOpen(taken.Trip.Session, c.failure.Step) || slices.ContainsFunc(c.h.Scenario.Faults, hitsStore)
 	})
 }
 

@@ -20,12 +20,12 @@ type Symptoms struct {
 	Logs   []int      // indexes into the history's, in order
 }
 
-// Symptoms returns those of the first few calls that a fault has struck or made fail, and of the first faults of clients.
+// Symptoms returns those of the first few calls that a fault has hit or made fail, and of the first faults of clients.
 func (c *Timeline) Symptoms() (s Symptoms) {
 	const most = 3
-	isStruck := func(r *Request) bool { return r.Struck }
+	isHit := func(r *Request) bool { return r.Struck }
 	hasFailed := func(r *Request) bool { return r.Trip.Error != "" || r.Result == history.Postponed && r.Script == "" }
-	disturbed := c.Decisive(most, isStruck)
+	disturbed := c.Decisive(most, isHit)
 	if len(disturbed) == 0 {
 		disturbed = c.Decisive(most, hasFailed)
 	}

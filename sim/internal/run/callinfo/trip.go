@@ -10,7 +10,7 @@ type Trip struct {
 
 	Effect *Effect // of a Redis command that a server has executed in a run for a report; otherwise nil
 
-	// IsRefused says that a store or a fake has answered with an error. IsAside says that no fault can strike the call. It may
+	// IsRefused says that a store or a fake has answered with an error. IsAside says that no fault can hit the call. It may
 	// be a statement that has failed while it was prepared, or a fake's use of a resource.
 	IsRefused, IsAside bool
 
@@ -36,7 +36,7 @@ type Trip struct {
 	Session int
 	Closed  Instant
 
-	// MayTimeOut says that the call is a statement which the fault "statement-timeout" can strike.
+	// MayTimeOut says that the call is a statement which the fault "statement-timeout" can hit.
 	MayTimeOut bool
 
 	// For is the number, from 1, of the call that its sender was serving. It is 0 if there is none, or if that is not known.

@@ -1,4 +1,4 @@
-// Package calllog remembers where in the code the calls and strikes of a run were made.
+// Package calllog remembers where in the code the calls and injected faults of a run were made.
 //
 // During the run, each of them only gets the number of a stack. Its line is looked up afterwards, because that takes locks.
 package calllog
@@ -11,15 +11,15 @@ import (
 	"driftlock/sim/internal/run/notes"
 )
 
-// NoStack is the number for a call or a strike whose stack is not known.
+// NoStack is the number for a call or an injected fault whose stack is not known.
 const NoStack = -1
 
 // A Log serves one run after another, and keeps the stacks that it has seen.
 type Log struct {
-	ofCalls, ofStrikes []int            // the numbers of their stacks, in the order of the history
-	goroutines         map[int][]string // in a run for a report: the stack traces at a strike, by its number
-	marks              int              // sections and writes
-	hasResource        atomic.Bool      // the code has called Process.Resource
+	ofCalls, ofInjections []int            // the numbers of their stacks, in the order of the history
+	goroutines            map[int][]string // in a run for a report: the stack traces at an injected fault, by its number
+	marks                 int              // sections and writes
+	hasResource           atomic.Bool      // the code has called Process.Resource
 
 	// The rest outlasts a run.
 	numbers      map[callsite.Stack]int
@@ -36,7 +36,7 @@ func New() *Log { return &Log{numbers: map[callsite.Stack]int{}, byPath: map[cal
 
 // Reset makes the log ready for another run.
 func (l *Log) Reset() {
-	l.ofCalls, l.ofStrikes, l.goroutines = l.ofCalls[:0], nil, nil
+	l.ofCalls, l.ofInjections, l.goroutines = l.ofCalls[:0], nil, nil
 	l.marks = 0
 	l.hasResource.Store(false)
 }
@@ -47,15 +47,15 @@ func (l *Log) AddCall(stack int) { l.ofCalls = append(l.ofCalls, stack) }
 // StackOfCall returns the stack of the nth call of the history.
 func (l *Log) StackOfCall(n int) int { return l.ofCalls[n] }
 
-// AddStrike notes the stack of the next strike of the history.
-func (l *Log) AddStrike(stack int) { l.ofStrikes = append(l.ofStrikes, stack) }
+// AddStrike notes the stack of the next injected fault of the history.
+func (l *Log) AddStrike(stack int) { l.ofInjections = append(l.ofInjections, stack) }
 
-// AddTraces notes the stack traces of all goroutines at the last strike. See callsite.OfRequest.
+// AddTraces notes the stack traces of all goroutines at the last injected fault. See callsite.OfRequest.
 func (l *Log) AddTraces(traces []string) {
 	if l.goroutines == nil {
 		l.goroutines = map[int][]string{}
 	}
-	l.goroutines[len(l.ofStrikes)-1] = traces
+	l.goroutines[len(l.ofInjections)-1] = traces
 }
 
 // NoteResource notes that the code uses a resource. Any goroutine may call it.
@@ -96,7 +96,7 @@ func (l *Log) NumberOf(stack callsite.Stack) int {
 	return n
 }
 
-// Locate gives the calls and strikes of a run their lines of code.
+// Locate gives the calls and injected faults of a run their lines of code.
 func (l *Log) Locate(h *history.History, noted *notes.Notes) {
 	for _, stack := range l.stacks[len(l.lines):] {
 		frames := stack.Frames()
@@ -112,7 +112,7 @@ func (l *Log) Locate(h *history.History, noted *notes.Notes) {
 			noted.SetCaller(i, l.callers[n])
 		}
 	}
-	for i, n := range l.ofStrikes {
+	for i, n := range l.ofInjections {
 		if n != NoStack {
 			h.Strikes[i].Site, h.Strikes[i].In = l.lines[n]+l.ledBy[n], l.functions[n]
 		}

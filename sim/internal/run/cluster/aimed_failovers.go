@@ -17,7 +17,7 @@ type aimedFailover struct {
 	after clock.Duration
 }
 
-// awaitFailover lets the failover that has struck the client last wait for a reply.
+// awaitFailover lets the failover that has hit the client last wait for a reply.
 func (c *Client) awaitFailover(reply network.Message) {
 	for _, s := range slices.Backward(c.cluster.History.Strikes) {
 		if s.Kind == fault.FailoverAfter && s.On == c.Conf.Name {

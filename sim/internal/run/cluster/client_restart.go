@@ -2,7 +2,7 @@ package cluster
 
 import "driftlock/sim/scenario"
 
-// Peers is told of what ends the connections between clients. It is for a driver.
+// Peers is notified of what ends the connections between clients. It is for a driver.
 type Peers interface {
 	Exited(*Client) // its program has ended, and its machine closes the connections
 	Reset(*Client)  // by a fault, or because the other ends learn that its program is gone
@@ -21,7 +21,7 @@ func (c *Cluster) Restart(id int) *Client {
 	return client
 }
 
-// Observer returns a program that no fault strikes, beside those of the first client.
+// Observer returns a program that no fault hits, beside those of the first client.
 func (c *Cluster) Observer() *Client {
 	client := c.addClient(0, nil)
 	client.sent, client.setups = c.Clients[0].sent, c.Clients[0].setups

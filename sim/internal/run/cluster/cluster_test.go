@@ -38,15 +38,15 @@ func (c *Cluster) runUntil(at clock.Duration) {
 
 // echo opens a stream from c1 whose server sends each message back. The result gets a line for all that c1 hears.
 func (c *Cluster) echo() (*Stream, *[]string) {
-	s, heard := c.Clients[0].Stream(0), new([]string)
+	s, received := c.Clients[0].Stream(0), new([]string)
 	s.Serve = func(_ int, _ uint32, data []byte) ([]byte, []history.Event) { return data, nil }
-	s.Hear = func(answer []byte, refused bool) {
+	s.OnAnswer = func(answer []byte, refused bool) {
 		if refused {
 			answer = []byte("refused")
 		}
-		*heard = append(*heard, fmt.Sprintf("%s at %v", answer, time.Duration(c.Now)))
+		*received = append(*received, fmt.Sprintf("%s at %v", answer, time.Duration(c.Now)))
 	}
-	return s, heard
+	return s, received
 }
 
 func TestRedisConnection(t *testing.T) {
@@ -78,15 +78,15 @@ func TestRedisConnection(t *testing.T) {
 		},
 	} {
 		c := start(test.faults...)
-		s, heard := c.echo()
+		s, received := c.echo()
 		if test.rule != nil {
 			c.Clients[0].Disturb(0, false, *test.rule)
 		}
 		s.Send([]byte("a"), false, "a")
 		c.runUntil(sec)
 		s.Send([]byte("b"), false, "b")
-		if c.runUntil(10 * sec); !slices.Equal(*heard, test.want) {
-			t.Errorf("%s: heard %q, want %q", test.name, *heard, test.want)
+		if c.runUntil(10 * sec); !slices.Equal(*received, test.want) {
+			t.Errorf("%s: heard %q, want %q", test.name, *received, test.want)
 		}
 	}
 }
@@ -153,13 +153,13 @@ func TestFacingChangesNothing(t *testing.T) {
 
 func TestInjectedCrashEndsOnlyThatProgram(t *testing.T) {
 	c := start()
-	s, heard := c.echo()
+	s, received := c.echo()
 	s.Send([]byte("a"), false, "a")
 	c.Inject(scenario.Fault{Kind: fault.Crash, On: "c1", For: sec})
 	c.runUntil(sec)
 	old, restarted := c.Clients[0], c.Restart(0)
-	if len(*heard) > 0 || old.NextRun(c.Now) != scenario.Never || restarted.NextRun(c.Now) != c.Now {
-		t.Errorf("heard %q; the programs run at %d and %d", *heard, old.NextRun(c.Now), restarted.NextRun(c.Now))
+	if len(*received) > 0 || old.NextRun(c.Now) != scenario.Never || restarted.NextRun(c.Now) != c.Now {
+		t.Errorf("heard %q; the programs run at %d and %d", *received, old.NextRun(c.Now), restarted.NextRun(c.Now))
 	}
 	if faults := c.History.Scenario.Faults; len(faults) != 1 || c.History.Injected != 1 {
 		t.Errorf("the history has the faults %v", faults)

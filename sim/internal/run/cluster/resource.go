@@ -85,7 +85,7 @@ func (c *Cluster) store(id int32) {
 // confirm gives the client the answer to its write.
 func (c *Cluster) confirm(id int32) {
 	w := &c.writes[id]
-	heard := w.event(history.Heard)
-	c.Note(&heard)
+	received := w.event(history.Heard)
+	c.Note(&received)
 	w.answered(w.status)
 }

@@ -12,8 +12,8 @@ type Subscription struct {
 	Key      string
 	Released func() // called on arrival, even if the client is paused or dead
 
-	// Pleaded is called in the same way with the Plea of a request: see redlock.WithTurns. It may be nil.
-	Pleaded func(plea string)
+	// OnFairnessRequest is called in the same way with the Plea of a request: see redlock.WithTurns. It may be nil.
+	OnFairnessRequest func(fairnessRequest string)
 
 	client *Client
 }
@@ -29,17 +29,17 @@ func (c *Client) Unsubscribe(s *Subscription) {
 	c.cluster.subscriptions = slices.DeleteFunc(c.cluster.subscriptions, func(o *Subscription) bool { return o == s })
 }
 
-// publish sends a server's notification of a plea, or of a release if plea is empty. It returns the number
-// of subscribers, as SPUBLISH does.
-func (c *Cluster) publish(server int, key, plea string) (listeners int) {
+// publish sends a server's notification of a fairness request, or of a release if that text is empty. It returns the
+// number of subscribers, as SPUBLISH does.
+func (c *Cluster) publish(server int, key, fairnessRequest string) (listeners int) {
 	for _, s := range c.subscriptions {
-		if s.Key != key || plea != "" && s.Pleaded == nil {
+		if s.Key != key || fairnessRequest != "" && s.OnFairnessRequest == nil {
 			continue
 		}
 		listeners++
 		arrive := s.Released
-		if plea != "" {
-			arrive = func() { s.Pleaded(plea) }
+		if fairnessRequest != "" {
+			arrive = func() { s.OnFairnessRequest(fairnessRequest) }
 		}
 		s.client.pushes++
 		m := network.Message{Client: s.client.ID, Node: server, Nth: firstPush + s.client.pushes, Reply: true}

@@ -24,7 +24,7 @@ type Store interface {
 	Converse() Conversation
 }
 
-// An Adviser is a Store that knows the cure of some of its errors.
+// An Adviser is a Store that knows the remedy for some of its errors.
 type Adviser interface {
 	// Advice returns the text to append to the message of an error, or "".
 	Advice(message string) string

@@ -18,7 +18,7 @@ type Suite struct {
 	Scenarios int
 
 	// Draw, unless nil, adds the suite's own faults and inputs to the nth random scenario, from 1. Unlike an edit of the
-	// space, it leaves the calm runs alone, and shrinking may take away what it has added.
+	// space, it leaves the fault-free runs alone, and shrinking may take away what it has added.
 	Draw func(sc *scenario.Scenario, nth uint64)
 
 	// Expects, unless nil, reports whether a failure is known. Check logs such a failure, and neither saves it nor fails

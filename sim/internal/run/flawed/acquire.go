@@ -51,9 +51,9 @@ func (l *Lock) acquire(ctx context.Context, key string, ttl time.Duration, polic
 // grant reports a new lock to the simulator and returns its token.
 func (l *Lock) grant(s *lease) (redlock.Token, error) {
 	l.leases = append(l.leases, s)
-	l.Tell.Holds(s.key, s.until)
+	l.Believer.Holds(s.key, s.until)
 	if l.Fencing {
-		l.Tell.Fence(s.key, s.fence)
+		l.Believer.Fence(s.key, s.fence)
 	}
 	return redlock.ParseToken(s.owner)
 }

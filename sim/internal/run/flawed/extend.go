@@ -42,7 +42,7 @@ func (l *Lock) extend(ctx context.Context, key string, token redlock.Token, ttl 
 	for n := 1; ctx.Err() == nil; n++ {
 		err := l.extendOnce(ctx, s, t)
 		if err == nil {
-			l.Tell.Holds(key, s.until)
+			l.Believer.Holds(key, s.until)
 			return nil
 		}
 		if isLoss(err) {

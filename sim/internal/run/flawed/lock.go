@@ -44,7 +44,7 @@ type Config struct {
 	Nodes       Nodes
 	Clock       clockwork.Clock
 	Rand        func() uint64
-	Tell        Believer
+	Believer    Believer
 	Factor      int64 // the drift factor in parts per billion
 	Buffer      time.Duration
 	NodeTimeout time.Duration
@@ -156,7 +156,7 @@ type votes struct {
 
 func count(b uint64) int { return bits.OnesCount64(b) }
 
-func (v *votes) heard() int    { return count(v.done | v.gone | v.others | v.failed) }
+func (v *votes) replied() int  { return count(v.done | v.gone | v.others | v.failed) }
 func (v *votes) answered() int { return count(v.done | v.gone | v.others) }
 func (v *votes) refused() int  { return count(v.gone | v.others) }
 func (v *votes) won() bool     { return count(v.done) >= v.q }
@@ -180,7 +180,7 @@ func (v *votes) add(r redlock.Reply, own bool) {
 
 // decided reports whether no other answer can change the result of an extension or a release.
 func (v *votes) decided() bool {
-	open := v.n - v.heard()
+	open := v.n - v.replied()
 	return v.won() || v.lost() || count(v.done)+open < v.q && v.refused()+open <= v.n-v.q
 }
 

@@ -76,7 +76,7 @@ const (
 	// Looked: a process read a resource. Note, Value and Status are as for Used. A write that rests on the read has
 	// its step as Nth.
 	Looked
-	Unmet  // after the calm time, what a process had said must hold did not; Key: what; Note: the error
+	Unmet  // after the recovery period, what a process had said must hold did not; Key: what; Note: the error
 	Killed // a client had not returned at the end of its shutdown's grace period, so its program was ended
 
 	// These are about connections between clients. Node is the other one. If an event Looked or Used has a Node, that

@@ -6,7 +6,7 @@ import (
 	"driftlock/sim/internal/base/drawn"
 )
 
-// This file has the probes: calls of an action in the calm time, which show whether the service works again.
+// This file has the probes: calls of an action in the recovery period, which show whether the service works again.
 
 // Told is what became of an action, as far as its calls in the history do not show that.
 type Told struct {

@@ -29,7 +29,7 @@ const MostChoices = 1000
 // A Source has the inputs of one run. Any goroutine of the run may use it.
 type Source struct {
 	Test    Test                 // may be nil
-	Misused func(message string) // is told of a draw that can't be made; it may be nil
+	Misused func(message string) // is notified of a draw that can't be made; it may be nil
 
 	sc *scenario.Scenario
 

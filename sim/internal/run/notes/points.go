@@ -31,7 +31,7 @@ func (n *Notes) AddContended(v Visit) {
 	}
 }
 
-// AddStruck notes where an aimed fault has struck the code, once for each function.
+// AddStruck notes where an aimed fault has hit the code, once for each function.
 func (n *Notes) AddStruck(aimed int, v Visit) {
 	if n == nil || slices.ContainsFunc(n.Struck[aimed], func(other Visit) bool { return other.Function == v.Function }) {
 		return

@@ -7,7 +7,7 @@ import (
 	"driftlock/sim/internal/run/callsite"
 )
 
-// This file has what a run notes about code that still waits at the end of its calm time.
+// This file has what a run notes about code that still waits at the end of its recovery period.
 
 // Waits are taken before the end of the run frees anything.
 type Waits struct {
@@ -17,7 +17,7 @@ type Waits struct {
 	Piles   []Pile // only in a run with probes
 }
 
-// Programs says how the clients' programs stand at the end of the calm time. Each field has a bit for each client.
+// Programs says how the clients' programs stand at the end of the recovery period. Each field has a bit for each client.
 type Programs struct {
 	Down     uint64 // it has ended, and has not started again
 	WasDown  uint64 // it has ended at some time
@@ -61,7 +61,7 @@ type Leak struct {
 	Trace       string // the stack trace of one
 }
 
-// A Silence follows the connection that the first silence of a run has struck. Its methods do nothing on nil, and any
+// A Silence follows the connection that the first silence of a run has hit. Its methods do nothing on nil, and any
 // goroutine may call them.
 type Silence struct {
 	Call      int
@@ -74,7 +74,7 @@ type Silence struct {
 	isOver, callerIsHere atomic.Bool
 }
 
-// ClaimSilence returns the silence that has just struck the caller's connection, or nil.
+// ClaimSilence returns the silence that has just hit the caller's connection, or nil.
 func (n *Notes) ClaimSilence() *Silence {
 	if n == nil || n.Silence == nil || n.Silence.isClaimed {
 		return nil

@@ -8,7 +8,7 @@ import (
 	"driftlock/sim/internal/run/rules"
 )
 
-// An expectation is something that must hold after the calm time.
+// An expectation is something that must hold after the recovery period.
 type expectation struct {
 	by    *Process
 	what  string
@@ -38,7 +38,7 @@ func (p *Process) misused(message string) {
 	}
 }
 
-// planRecovery makes a run with a calm time last until its end, and judges the expectations then.
+// planRecovery makes a run with a recovery period last until its end, and judges the expectations then.
 func (w *World) planRecovery() {
 	if !rules.IsService(&w.Scenario) {
 		return

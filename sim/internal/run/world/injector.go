@@ -13,8 +13,8 @@ type Injector interface {
 	// Reset is called before each run.
 	Reset()
 
-	// Aim strikes the calls that a process is about to make to a server, if a fault waits for one of them. P must have
-	// exclusive access to the world (see Driver.Enter), and has it again when Aim returns. If returned is not nil, p must
+	// Aim injects faults into the calls that a process is about to make to a server, if a fault waits for one of them. P must
+	// have exclusive access to the world (see Driver.Enter), and has it again when Aim returns. If returned is not nil, p must
 	// call it when it has the reply, before its code sees that.
 	Aim(p *Process, server int, calls ...history.Call) (returned func())
 }

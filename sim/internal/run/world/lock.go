@@ -81,7 +81,7 @@ func (p *Process) locker(opts []redlock.Option) redlock.Locker {
 func (p *Process) flawed() *flawed.Lock {
 	l := &p.w.Scenario.Lock
 	c := flawed.Config{
-		Flaws: l.Flaws, Nodes: p.w.driver.Transport(p).(flawed.Nodes), Clock: p.Clock(), Rand: p.rand, Tell: p,
+		Flaws: l.Flaws, Nodes: p.w.driver.Transport(p).(flawed.Nodes), Clock: p.Clock(), Rand: p.rand, Believer: p,
 		Buffer: time.Duration(l.Buffer), MinValidity: time.Duration(l.MinValidity),
 		NodeTimeout: time.Duration(l.NodeTimeoutFor(l.TTL)), Retry: retryPolicy(l.Retry), Fencing: l.Fencing,
 	}

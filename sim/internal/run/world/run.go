@@ -188,8 +188,8 @@ func (r *Runner) Run(sc scenario.Scenario) (*history.History, error) {
 	if w.ending.failure == nil {
 		runtime.Goexit()
 	}
-	for _, tell := range r.opts.panics {
-		tell(*w.ending.failure)
+	for _, notify := range r.opts.panics {
+		notify(*w.ending.failure)
 	}
 	panic(w.ending.failure.Value)
 }

@@ -103,7 +103,7 @@ func (p process) Request(ctx context.Context, from net.Addr, method, host, path 
 	}
 }
 
-// request records what the socket is about to send, and lets aimed faults strike it.
+// request records what the socket is about to send, and lets aimed faults hit it.
 func (s *socket) request(ctx context.Context, call history.Call, goroutine string) (answered func(reply string)) {
 	k, from := s.kernel, s.p
 	if caller, ok := scheduler.CurrentProcess().(process); ok && caller.client == k.Client && caller.p != nil {

@@ -64,12 +64,12 @@ func (d *machineDriver) enterCheck() bool {
 // serveCheck executes whole requests of a check. The caller must have exclusive access to the world.
 func (c *conn) serveCheck(data []byte) {
 	if c.ofChecks == nil {
-		c.ofChecks = c.machine.AcceptDirect(c.p, c.hearDirect)
+		c.ofChecks = c.machine.AcceptDirect(c.p, c.receiveDirect)
 		c.ofChecks.Execute(c.setup) // the client has had these replies
 	}
-	c.hearDirect(c.ofChecks.Execute(data))
+	c.receiveDirect(c.ofChecks.Execute(data))
 }
 
-func (c *conn) hearDirect(answer []byte) {
+func (c *conn) receiveDirect(answer []byte) {
 	_ = c.update("receive", func() { c.in.Write(answer) }) // a closed connection drops it
 }

@@ -85,7 +85,7 @@ type conn struct {
 	wasReset        bool           // by a fault
 	isResetReported bool           // as in Linux, only one read or write returns ECONNRESET
 	onReply         func()         // an aimed fault, for when the client has read its next bytes
-	silence         *notes.Silence // nil, unless one has struck it
+	silence         *notes.Silence // nil, unless one has hit it
 	readDeadline    time.Time
 	writeDeadline   time.Time
 }
@@ -117,7 +117,7 @@ func (c *conn) connect(ctx context.Context, client *cluster.Client) error {
 	c.stream = client.Stream(c.at)
 	c.machine = c.d.serverMachine(c.at, client)
 	c.peer = c.machine.Accept(c.p, c.stream)
-	c.stream.Hear = c.receive
+	c.stream.OnAnswer = c.receive
 	c.stream.Send(nil, true, "connect")
 	select {
 	case accepted := <-c.connected:
@@ -341,12 +341,12 @@ func (c *conn) receive(answer []byte, refused bool) {
 
 // Close implements net.Conn. It does not wait for a turn, because pools close connections under their mutex.
 func (c *conn) Close() error {
-	tellServer := false
+	notifyServer := false
 	err := c.update("close", func() {
-		c.closed, tellServer = true, !c.hungUp
+		c.closed, notifyServer = true, !c.hungUp
 		c.silence.End()
 	})
-	if tellServer {
+	if notifyServer {
 		c.d.Later(c.p, func() { c.stream.Close(c.peer.Closed) })
 	}
 	return err

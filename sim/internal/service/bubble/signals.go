@@ -32,14 +32,14 @@ func (s *subscription) wants(signal os.Signal) bool {
 
 // send sends a signal to the channels that want it, and reports whether there are any.
 func (s *signals) send(signal os.Signal) (handled bool) {
-	var told []chan<- os.Signal
+	var notified []chan<- os.Signal
 	for _, to := range s.subscriptions {
-		if to.wants(signal) && !slices.Contains(told, to.channel) {
-			told = append(told, to.channel)
+		if to.wants(signal) && !slices.Contains(notified, to.channel) {
+			notified = append(notified, to.channel)
 			offer(to.channel, signal)
 		}
 	}
-	return len(told) > 0
+	return len(notified) > 0
 }
 
 func offer(channel chan<- os.Signal, signal os.Signal) {

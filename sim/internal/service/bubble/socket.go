@@ -40,7 +40,7 @@ type socket struct {
 	calledAs    int                // how many calls the history had with its last one; 0: it has made none
 	handled     *request           // the last one whose handler has returned
 	isWriting   bool               // a write waits for room, and others must not come between its parts
-	silence     *notes.Silence     // nil, unless one has struck its connection
+	silence     *notes.Silence     // nil, unless one has hit its connection
 }
 
 var _ hooks.Socket = (*socket)(nil)

@@ -34,7 +34,7 @@ type storeCalls struct {
 	unread  []func()     // what is left to do for the others when the client reads
 	session int          // see callinfo.Trip
 
-	timesOut *storeCall // the open call that a statement timeout has struck, until the store has learned that; mostly nil
+	timesOut *storeCall // the open call that a statement timeout has hit, until the store has learned that; mostly nil
 }
 
 type storeCall struct {

@@ -56,14 +56,14 @@ func (s *Scheduler) FindBusiest(wanted *atomic.Bool) { s.wantsBusiest = wanted }
 // Busiest returns the goroutine that has woken most often, to within a factor of two, or nil. Any goroutine may call it.
 func (s *Scheduler) Busiest() *callsite.Loop { return s.mostWoken.Load() }
 
-func (s *Scheduler) noteIfBusiest(m *Machine, g goroutine, life span) {
+func (s *Scheduler) noteIfBusiest(m *Machine, g goroutine, lifetime span) {
 	const every = 1024 // wakeups, which cost much more than one dump of the stacks
-	if life.wakeups%every != 0 || s.wantsBusiest == nil || !s.wantsBusiest.Load() {
+	if lifetime.wakeups%every != 0 || s.wantsBusiest == nil || !s.wantsBusiest.Load() {
 		return
 	}
-	if known := s.Busiest(); known == nil || life.wakeups >= 2*known.Times {
-		within := time.Duration(life.LastRan - life.Began)
-		s.mostWoken.Store(&callsite.Loop{Machine: m.Name, Does: "woke", Times: life.wakeups, Within: within, Trace: stacks(g.id)})
+	if known := s.Busiest(); known == nil || lifetime.wakeups >= 2*known.Times {
+		within := time.Duration(lifetime.LastRan - lifetime.Began)
+		s.mostWoken.Store(&callsite.Loop{Machine: m.Name, Does: "woke", Times: lifetime.wakeups, Within: within, Trace: stacks(g.id)})
 	}
 }
 

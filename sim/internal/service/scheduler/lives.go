@@ -11,8 +11,8 @@ import (
 
 // This file notes when each goroutine has run. It changes nothing in the run.
 
-// A Life is that of a goroutine which has not ended.
-type Life struct {
+// A Lifetime describes a goroutine that has not ended.
+type Lifetime struct {
 	ID        uint64
 	Machine   *Machine
 	CreatedAt uintptr // its go statement
@@ -28,38 +28,38 @@ type span struct {
 }
 
 func (s *Scheduler) noteResumed(m *Machine, g goroutine, now int64) {
-	life, isKnown := s.spans[g.id]
+	lifetime, isKnown := s.spans[g.id]
 	if !isKnown {
-		life = span{Began: now, LastRan: -1, rank: g.rank}
+		lifetime = span{Began: now, LastRan: -1, rank: g.rank}
 	}
-	if life.LastRan != now {
-		life.LastRan = now
-		life.wakeups++
-		s.spans[g.id] = life
-		s.noteIfBusiest(m, g, life)
+	if lifetime.LastRan != now {
+		lifetime.LastRan = now
+		lifetime.wakeups++
+		s.spans[g.id] = lifetime
+		s.noteIfBusiest(m, g, lifetime)
 	}
 }
 
-// Lives returns the goroutines that have run and not ended. Those of a machine are in the order of their start.
-func (s *Scheduler) Lives() (lives []Life) {
+// Lifetimes returns the goroutines that have run and not ended. Those of a machine are in the order of their start.
+func (s *Scheduler) Lifetimes() (lifetimes []Lifetime) {
 	s.kernel.Goroutines(func(machine int, id uint64, createdAt uintptr, sends bool) {
-		lives = append(lives, Life{ID: id, Machine: s.machines[machine], CreatedAt: createdAt, Sends: sends})
+		lifetimes = append(lifetimes, Lifetime{ID: id, Machine: s.machines[machine], CreatedAt: createdAt, Sends: sends})
 	})
-	lives = slices.DeleteFunc(lives, func(l Life) bool {
+	lifetimes = slices.DeleteFunc(lifetimes, func(l Lifetime) bool {
 		_, hasRun := s.spans[l.ID]
 		return !hasRun
 	})
-	for i := range lives {
-		lives[i].span = s.spans[lives[i].ID]
+	for i := range lifetimes {
+		lifetimes[i].span = s.spans[lifetimes[i].ID]
 	}
-	slices.SortStableFunc(lives, func(a, b Life) int { return cmp.Compare(a.rank, b.rank) })
-	return lives
+	slices.SortStableFunc(lifetimes, func(a, b Lifetime) int { return cmp.Compare(a.rank, b.rank) })
+	return lifetimes
 }
 
 // Traces returns the stack traces of some goroutines, by their ID.
-func Traces(lives []Life) map[uint64]string {
+func Traces(lifetimes []Lifetime) map[uint64]string {
 	var ids []uint64
-	for _, l := range lives {
+	for _, l := range lifetimes {
 		ids = append(ids, l.ID)
 	}
 	traces := map[uint64]string{}

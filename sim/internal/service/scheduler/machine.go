@@ -36,13 +36,13 @@ type Config struct {
 	// SharesProcessID gives the machine the same process ID as all others with this field. Otherwise its ID is unique.
 	SharesProcessID bool
 
-	// LongTimer is the wait above which the Process is told of a timer, or 0.
+	// LongTimer is the wait above which the Process is notified of a timer, or 0.
 	LongTimer time.Duration
 
-	// OnWakeup, unless nil, is told of each instant at which the machine runs code.
+	// OnWakeup, unless nil, is notified of each instant at which the machine runs code.
 	OnWakeup func(now int64)
 
-	// OnTimers, unless nil, is told whenever timers of the machine wake a goroutine.
+	// OnTimers, unless nil, is notified whenever timers of the machine wake a goroutine.
 	OnTimers func()
 
 	// Watcher, unless nil, may preempt goroutines and let the clocks tick.

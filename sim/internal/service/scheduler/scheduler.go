@@ -127,7 +127,7 @@ func (s *Scheduler) collectFor(woken func(*Machine)) {
 	}
 }
 
-func tellWatcher(m *Machine) {
+func notifyWatcher(m *Machine) {
 	if m.Watcher != nil {
 		m.Watcher.Wakes()
 	}
@@ -142,7 +142,7 @@ func (s *Scheduler) setClocks(now int64) {
 
 // Step runs one goroutine until it blocks. It returns false if none may run now.
 func (s *Scheduler) Step() bool {
-	s.collectFor(tellWatcher)
+	s.collectFor(notifyWatcher)
 	if s.preempted != nil {
 		return s.overtake()
 	}
@@ -193,11 +193,11 @@ func (s *Scheduler) run(m *Machine, g goroutine) {
 // FireOverdue calls fire, which sends on the channel of a timer that is not of package time. The machine must be
 // running. A goroutine that this wakes is held back until FireTimers, like a goroutine that package time wakes.
 func (m *Machine) FireOverdue(fire func()) {
-	m.scheduler.collectFor(tellWatcher)
+	m.scheduler.collectFor(notifyWatcher)
 	earlier := m.runnable
 	m.runnable = nil
 	fire()
-	m.scheduler.collectFor(tellWatcher)
+	m.scheduler.collectFor(notifyWatcher)
 	m.overdue = append(m.overdue, m.runnable...)
 	m.runnable = earlier
 }
@@ -214,7 +214,7 @@ func (s *Scheduler) FireTimers() (fired bool) {
 			m.setClocks(now)
 			m.kernel.RunTimers()
 			before := len(m.runnable)
-			s.collectFor(tellWatcher)
+			s.collectFor(notifyWatcher)
 			if len(m.runnable) > before { // a timer that was stopped may still be due, and wakes nobody
 				m.noteTimers()
 			}

@@ -60,10 +60,10 @@ func (m *Machine) Go(p Process, f func()) { m.Visit(p, func() { go f() }) }
 func (m *Machine) RunAtOnce(p Process, f func()) {
 	s := m.scheduler
 	m.Go(p, f)
-	s.collectFor(tellWatcher)
+	s.collectFor(notifyWatcher)
 	for len(m.runnable) > 0 {
 		s.run(m, m.take())
-		s.collectFor(tellWatcher)
+		s.collectFor(notifyWatcher)
 	}
 }
 
@@ -128,17 +128,17 @@ func (sys *system) Local(global any, create func() any) any {
 
 // Unsupported ends the calling goroutine before it does something that is not simulated.
 func (sys *system) Unsupported(what string) {
-	cure := "open TCP connections in the workload, with net.Dial or a net.Dialer"
+	advice := "open TCP connections in the workload, with net.Dial or a net.Dialer"
 	switch {
 	case what == "cgo":
-		cure = "set CGO_ENABLED=0"
+		advice = "set CGO_ENABLED=0"
 	case strings.Contains(what, "httptest"):
-		cure = "pass its handler to simtest.HTTPHost"
+		advice = "pass its handler to simtest.HTTPHost"
 	case strings.Contains(what, "synctest"):
-		cure = "call time.Sleep"
+		advice = "call time.Sleep"
 	}
 	sys.stop(ErrLimit, fmt.Sprintf("%s uses %s, which is not simulated; replace that part in the test, or %s",
-		sys.machine.Name, what, cure))
+		sys.machine.Name, what, advice))
 }
 
 // UsesLeftover ends the calling goroutine where the runtime would end the test binary.

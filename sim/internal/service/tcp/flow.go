@@ -30,7 +30,7 @@ func (s *Socket) bufferSize() int {
 	return service.SocketBuffer
 }
 
-// wasRead is told that the other end has read some bytes. The socket may be nil.
+// wasRead is notified that the other end has read some bytes. The socket may be nil.
 func (s *Socket) wasRead(n int) {
 	if s == nil || n == 0 {
 		return
@@ -42,7 +42,7 @@ func (s *Socket) wasRead(n int) {
 	}
 }
 
-// swallow is told that a silence has taken data of the socket.
+// swallow is notified that a silence has taken data of the socket.
 func (s *Socket) swallow() {
 	if s.timesOutAt != 0 || s.bufferSize() == 0 {
 		return

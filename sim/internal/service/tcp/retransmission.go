@@ -16,7 +16,7 @@ const (
 	dialRetries    = 6
 )
 
-// retry sends the segment again after a backoff. That does not reach into a calm time, in which code must recover.
+// retry sends the segment again after a backoff. That does not reach into a recovery period, in which code must recover.
 func (g *segment) retry() {
 	wait, most := firstRetry, retries
 	switch g.kind {
@@ -28,8 +28,8 @@ func (g *segment) retry() {
 	}
 	s, c := g.from, g.from.network.cluster
 	at := s.Client.After(c.Now, min(wait<<g.tries, longestRetry))
-	if calm := rules.CalmFrom(&c.Scenario); c.Now < calm {
-		at = min(at, calm)
+	if recoveryFrom := rules.CalmFrom(&c.Scenario); c.Now < recoveryFrom {
+		at = min(at, recoveryFrom)
 	}
 	c.Schedule(at, func() {
 		crashed, gaveUp := s.Client.Dead && !s.closed, s.closed && !s.established

@@ -40,7 +40,7 @@ type workload struct {
 // A fingerprint is what one search has done.
 type fingerprint struct {
 	scenarios [][]byte // as JSON, in the order of their runs
-	result    string   // the verdict, the reports, the saved files and the ledger
+	result    string   // the verdict, the reports, the saved files and the search plan
 }
 
 func TestFingerprints(t *testing.T) {

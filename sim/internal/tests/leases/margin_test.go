@@ -160,7 +160,7 @@ func (pr program) workload(at place) sim.Workload {
 	}
 }
 
-// measure returns the ledger of the margin's search, and its failure, if any.
+// measure returns the search plan of the margin's search, and its failure, if any.
 func measure(t *testing.T, pr program, at place, options []sim.Option) (*searchplan.Ledger, *outcome.Outcome) {
 	// Some leases lack a margin. And a write is blamed on any section that its client is in, also one of another lease.
 	options = append(options, simtest.Accept("two-holders"), simtest.Accept("lost-update"), simtest.Accept("stale-write"))

@@ -25,8 +25,8 @@ import (
 //	Lost:    B  has lost "k" of c1  at 9.90198s: expired
 //	         C  has lost "k" of c1  at 9.90198s: expired
 //
-// The source is the verdict's blocks. A block is the time in which one server keeps rivals out, which is usually the
-// lifetime of a key.
+// The source is the verdict's key lifetimes. Each is the time in which one server keeps rivals out, which is usually
+// as long as it has the key.
 
 // A Key is a lock key that a server has.
 type Key struct {
@@ -45,7 +45,7 @@ type LostKey struct {
 	How    string `json:"how"`
 }
 
-// blocks returns the blocks that have begun, by server.
+// blocks returns the key lifetimes that have begun, by server.
 func (r *reader) blocks() []verdict.Block {
 	blocks := slices.DeleteFunc(slices.Clone(r.v.Blocks), func(b verdict.Block) bool { return b.From > r.at })
 	slices.SortStableFunc(blocks, func(a, b verdict.Block) int { return a.Node - b.Node })
@@ -65,8 +65,8 @@ func (r *reader) keys() (list []Key) {
 	return list
 }
 
-// keyOf returns the key of a block that has not ended. A server that is away keeps rivals out, so its block goes on even
-// if a fault has taken the key.
+// keyOf returns the key of a lifetime that has not ended. A server that is away keeps rivals out, so its key lifetime goes
+// on even if a fault has taken the key.
 func (r *reader) keyOf(b verdict.Block) (_ Key, isThere bool) {
 	key := Key{Server: r.h.Scenario.Place(b.Node), Key: b.Key, Owner: b.Owner}
 	saved := r.savedUntil(b.Node)

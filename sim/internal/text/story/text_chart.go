@@ -21,7 +21,7 @@ type Picture struct {
 	key  string // the lock that is shown
 }
 
-// A Row is a line of the picture.
+// A Row is a line of the chart.
 type Row struct {
 	Name string `json:"name"`
 	Sort Sort   `json:"sort"`
@@ -45,7 +45,7 @@ type Bar struct {
 	To   int64 `json:"to"`
 }
 
-// Draw makes the picture of a run. It looks at the first violation or, if there is
+// Draw makes the chart of a run. It looks at the first violation or, if there is
 // none, at the lock that came closest to one.
 func Draw(h *history.History, v verdict.Verdict) *Picture {
 	p := &Picture{}
@@ -106,7 +106,7 @@ func groupLeases(leases []verdict.Lease) (keys []string, byHolder map[holder][]*
 	return keys, byHolder
 }
 
-// look finds the part of the run and the lock that the picture is about.
+// look finds the part of the run and the lock that the chart is about.
 func (p *Picture) look(h *history.History, v verdict.Verdict) {
 	var leases []verdict.Lease
 	p.From, p.To = scenario.Never, 0
@@ -150,7 +150,7 @@ const (
 	lane   = 60
 )
 
-// String returns the picture as text, 80 columns wide. It returns "" if the picture has no row to show.
+// String returns the chart as text, 80 columns wide. It returns "" if the chart has no row to show.
 func (p *Picture) String() string {
 	var b strings.Builder
 	marks := map[Sort]rune{Trust: '█', Blocked: '━', Wrong: '▒', Broken: '!'}

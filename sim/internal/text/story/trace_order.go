@@ -30,29 +30,29 @@ func selectLines(h *history.History, v verdict.Verdict, f selection) iter.Seq[Li
 			h: h, v: v, filter: f, timeline: n.repeats.timeline, ownLocks: !granted,
 			attempts: map[event.Process]int{}, allowed: map[history.Text]allowance{}, first: map[int16]int16{},
 		}
-		n.tellAll()
+		n.addAll()
 	}
 }
 
-func (n *narrator) tellAll() {
+func (n *narrator) addAll() {
 	logged := logs{h: n.h, f: n.filter, last: map[int]string{}}
 	executions := executionsOf(n.h, n.timeline)
 	for step := 1; step <= n.h.Len()+1; step++ {
 		n.pending = logged.add(n.pending, step)
 		for ; len(executions) > 0 && executions[0].before <= step; executions = executions[1:] {
-			if !n.tellExecution(executions[0]) {
+			if !n.addExecution(executions[0]) {
 				return
 			}
 		}
-		if step <= n.h.Len() && !n.tellEvent(step) {
+		if step <= n.h.Len() && !n.addEvent(step) {
 			return
 		}
 	}
 	slices.Values(n.repeats.end(n.pending))(n.yield)
 }
 
-// tellEvent skips the departure of a request that is executed soon, because the line of the execution stands for both.
-func (n *narrator) tellEvent(step int) bool {
+// addEvent skips the departure of a request that is executed soon, because the line of the execution stands for both.
+func (n *narrator) addEvent(step int) bool {
 	e := n.h.Event(step)
 	n.take(step, &e)
 	line, request := Line{Step: step, At: e.At}, n.served()
@@ -69,10 +69,10 @@ func (n *narrator) tellEvent(step int) bool {
 	if e.Kind == history.Noted {
 		line.Logger = n.actor(e)
 	}
-	return n.tell(line, step, func() string { return n.describe(e) })
+	return n.addLine(line, step, func() string { return n.describe(e) })
 }
 
-func (n *narrator) tellExecution(x execution) bool {
+func (n *narrator) addExecution(x execution) bool {
 	line, step := Line{Step: x.Step, At: x.Served.At}, x.Step
 	if x.HasWaited() { // the line of its departure has the step
 		line.Step, step = 0, x.Served.Step
@@ -86,11 +86,11 @@ func (n *narrator) tellExecution(x execution) bool {
 	e := n.h.Event(x.Step)
 	e.At = line.At
 	line.Detail = !n.filter.unfolded && n.repeats.hides(x.calls, &e, n.isLock)
-	return n.tell(line, min(x.before, x.Served.Step), func() string { return n.commands(e, x.calls, true) })
+	return n.addLine(line, min(x.before, x.Served.Step), func() string { return n.commands(e, x.calls, true) })
 }
 
-// tell yields the pending lines that come before a line and a step, and then that line.
-func (n *narrator) tell(line Line, step int, describe func() string) bool {
+// addLine yields the pending lines that come before a line and a step, and then that line.
+func (n *narrator) addLine(line Line, step int, describe func() string) bool {
 	if line.Detail && !n.filter.All {
 		return true
 	}

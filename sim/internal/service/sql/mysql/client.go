@@ -79,7 +79,7 @@ func (c *client) await() ([][]string, error) {
 		switch {
 		case err != nil:
 			return nil, err
-		case !c.reply.Hear(p):
+		case !c.reply.Receive(p):
 		case c.reply.Err != nil:
 			return nil, c.reply.Err
 		default:

@@ -79,7 +79,7 @@ func (s *server) open(h *sqlhost.Host, conn net.Conn) *session {
 	c.Run = c.run
 	for _, greeting := range new(wire.Stream).Add(c.Resume()) {
 		c.plugin, _ = wire.ReadGreeting(greeting) // or it is an error for the client
-		c.hear(greeting)
+		c.receive(greeting)
 	}
 	c.advance()
 	return c
@@ -118,7 +118,7 @@ func (c *session) logIn(p wire.Packet) bool {
 // run is for a thread that has a signal or an alarm, or whose commit is due.
 func (c *session) run() {
 	if !c.canSend() { // otherwise a wait_timeout might pass although the client has sent its COMMIT in time
-		c.hear(c.Resume())
+		c.receive(c.Resume())
 	}
 	c.advance()
 }
@@ -145,7 +145,7 @@ func (c *session) advance() {
 		c.hungUp = false
 		c.HangUp()
 		if c.talk.TakesInput() {
-			c.hear(c.Resume())
+			c.receive(c.Resume())
 		}
 	}
 	if hasDied(c.Backend) {
@@ -164,11 +164,11 @@ func (c *session) send() {
 		c.server.run.mayWrite = true
 	}
 	c.Unsent = append(c.Unsent, c.current.Packet...)
-	c.hear(c.Resume())
+	c.receive(c.Resume())
 }
 
-// hear notes what the thread has said.
-func (c *session) hear(said []byte) {
+// receive notes what the thread has said.
+func (c *session) receive(said []byte) {
 	var err *wire.ServerError
 	isAnswered := len(c.talk.Answered(said)) > 0
 	if isAnswered {

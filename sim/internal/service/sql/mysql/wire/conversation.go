@@ -172,7 +172,7 @@ func (c *Conversation) Answered(b []byte) (answers []config.Answer) {
 			c.isGreeted = true
 			continue
 		}
-		if len(c.exchanges) == 0 || !c.exchanges[0].Hear(p) { // without a command, the server says why it closes the connection
+		if len(c.exchanges) == 0 || !c.exchanges[0].Receive(p) { // without a command, the server says why it closes the connection
 			continue
 		}
 		x := c.exchanges[0]

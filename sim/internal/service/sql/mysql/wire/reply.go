@@ -56,8 +56,8 @@ func (r result) String() string {
 	return strings.Join(append([]string{fmt.Sprint(r.count, " rows")}, r.shown...), " ")
 }
 
-// Hear notes a packet of the server, and reports whether it is the last.
-func (x *Reply) Hear(p Packet) (isLast bool) {
+// Receive notes a packet of the server, and reports whether it is the last.
+func (x *Reply) Receive(p Packet) (isLast bool) {
 	const longestEOF = headerLength + 8
 	r := p.body()
 	switch isEOF := p.first() == markEOF && len(p) <= longestEOF; {
@@ -68,7 +68,7 @@ func (x *Reply) Hear(p Packet) (isLast bool) {
 		x.skipped--
 		return x.skipped == 0
 	case x.command == comPrepare:
-		return x.hearPrepared(r)
+		return x.receivePrepared(r)
 	case x.columns == 0 && p.first() == markOK:
 		r.take(1)
 		x.current.count = r.length()
@@ -87,12 +87,12 @@ func (x *Reply) Hear(p Packet) (isLast bool) {
 	case !x.inRows:
 		x.types = append(x.types, readColumn(r))
 	default:
-		x.hearRow(r)
+		x.receiveRow(r)
 	}
 	return false
 }
 
-func (x *Reply) hearPrepared(r reader) (isLast bool) {
+func (x *Reply) receivePrepared(r reader) (isLast bool) {
 	r.take(1)
 	x.statementID = r.number(4)
 	columns := int(r.number(2))
@@ -119,7 +119,7 @@ func readColumn(r reader) valueType {
 	return valueType{byte(r.number(1)), r.number(2)&unsigned != 0}
 }
 
-func (x *Reply) hearRow(r reader) {
+func (x *Reply) receiveRow(r reader) {
 	const shownRows = 3
 	x.current.count++
 	switch {
@@ -174,7 +174,7 @@ func AsCommitted(request Packet, reply []byte) []byte {
 	x := Reply{command: byte(request.first())}
 	var all []byte
 	for _, p := range new(Stream).Add(reply) {
-		if x.Hear(p) && x.Err == nil && len(x.status) == 2 {
+		if x.Receive(p) && x.Err == nil && len(x.status) == 2 {
 			le.PutUint16(x.status, uint16(x.lastStatus()&^inTransaction|autocommit))
 		}
 		all = append(all, p...)

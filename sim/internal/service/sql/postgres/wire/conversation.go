@@ -153,7 +153,7 @@ func (c *Conversation) Answered(b []byte) (answers []config.Answer) {
 	}
 	for _, m := range c.back.Add(b) {
 		x := c.exchanges[0]
-		x.hear(m)
+		x.receive(m)
 		isFatal := m.Kind() == Error && m.Err().Severity == "FATAL"
 		if m.Kind() != Ready && !isFatal {
 			continue
@@ -196,8 +196,8 @@ func (x *exchange) refused() (call *history.Call) {
 	return call
 }
 
-// hear notes a message of the server.
-func (x *exchange) hear(m Message) {
+// receive notes a message of the server.
+func (x *exchange) receive(m Message) {
 	const shownRows = 3
 	switch r := m.body(); m.Kind() {
 	case Parsed:
