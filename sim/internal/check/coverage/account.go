@@ -1,8 +1,10 @@
 package coverage
 
 import (
+	"maps"
 	"slices"
 
+	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/run/rules"
 )
 
@@ -60,4 +62,13 @@ func (f *FailedRuns) Excuse(runs int, by rules.Excuse) {
 	if runs > 0 {
 		addAt(&f.Excused, rules.Excuses[by].Name, runs)
 	}
+}
+
+// summary counts the failed runs that each rule has excused. The negative control has a row of its own.
+func (f *FailedRuns) summary() (r prose.Remarks) {
+	for _, rule := range slices.Sorted(maps.Keys(f.Excused)) {
+		isControl := rule == rules.Excuses[rules.InControl].Name
+		r.AddIf(!isControl, "failed runs by the rule %s: %d (the code is not to blame)", rule, f.Excused[rule])
+	}
+	return r
 }

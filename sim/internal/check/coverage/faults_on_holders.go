@@ -16,10 +16,10 @@ import (
 //
 //	scenarios in which a fault affected a holder: loss=12, partition=7, pause=31
 
-// struckHolders returns the classes of faults that struck a client, its messages or a server while that client held
+// faultsOnHolders returns the classes of faults that affected a client, its messages or a server while that client held
 // a lock.
-func struckHolders(h *history.History, leases []verdict.Lease) map[string]bool {
-	sc, struck := &h.Scenario, map[string]bool{}
+func faultsOnHolders(h *history.History, leases []verdict.Lease) map[string]bool {
+	sc, classes := &h.Scenario, map[string]bool{}
 	clients, _ := sc.Machines()
 	unused := event.UnusedServers(h) // by a holder, which needs no user either
 	for _, c := range sc.Clients {
@@ -27,23 +27,23 @@ func struckHolders(h *history.History, leases []verdict.Lease) map[string]bool {
 			unused = append(unused, c.Name)
 		}
 	}
-	strikes := func(class, client string, from, to int64) { // without a client, it strikes them all
+	addFault := func(class, client string, from, to int64) { // without a client, it affects them all
 		hit := func(l verdict.Lease) bool {
 			return (client == "" || client == l.Client) && from <= min(l.TrustEnds, h.End) && l.Granted < to
 		}
-		if !struck[class] && slices.ContainsFunc(leases, hit) {
-			struck[class] = true
+		if !classes[class] && slices.ContainsFunc(leases, hit) {
+			classes[class] = true
 		}
 	}
 	for _, f := range sc.Faults {
 		from, to := int64(f.At), int64(f.At+max(f.For, 1))
 		switch onClient := slices.Contains(clients, f.On); {
 		case onClient && f.Kind == fault.Crash:
-			strikes("client-crash", f.On, from, to)
+			addFault("client-crash", f.On, from, to)
 		case onClient:
-			strikes(f.Kind, f.On, from, to)
+			addFault(f.Kind, f.On, from, to)
 		case !slices.Contains(unused, f.On):
-			strikes("server-"+f.Kind, "", from, to)
+			addFault("server-"+f.Kind, "", from, to)
 		}
 	}
 	for _, cut := range sc.Network.Cuts {
@@ -56,16 +56,16 @@ func struckHolders(h *history.History, leases []verdict.Lease) map[string]bool {
 			class, to = "cut", scenario.Never
 		}
 		for _, machine := range cutOff(sc, cut) {
-			strikes(class, machine, int64(cut.At), to)
+			addFault(class, machine, int64(cut.At), to)
 		}
 	}
 	for i := range h.All {
 		e := &h.All[i]
 		if message := e.Kind == history.Sent || e.Kind == history.Answered; message && event.IsLost(e) {
-			strikes("loss", clients[e.Client], e.At, e.At+1)
+			addFault("loss", clients[e.Client], e.At, e.At+1)
 		}
 	}
-	return struck
+	return classes
 }
 
 // cutOff returns the machines that a cut parts from a server or a host.

@@ -16,9 +16,9 @@ var longTTLAnalyzer = analyzer{add: func(c *Coverage, r run) {
 	if key.TTL == 0 || sp == nil || !sp.HasTTL {
 		return
 	}
-	family := target.Family(key.Name)
+	pattern := target.Family(key.Name)
 	text := fmt.Sprintf("Marked work ran under the key %q, whose TTL is %s, but the space states a TTL of %s. If its holder "+
 		"crashes, nobody works for that long. To fix it, %s.",
-		family, arith.Span(clock.Duration(key.TTL)), arith.Span(r.Scenario.Lock.TTL), factors.CheckUnit)
-	c.Warn(Warning{Name: rules.LongTTL, About: family, Text: text})
+		pattern, arith.Span(clock.Duration(key.TTL)), arith.Span(r.Scenario.Lock.TTL), factors.CheckUnit)
+	c.Warn(Warning{Name: rules.LongTTL, About: pattern, Text: text})
 }}

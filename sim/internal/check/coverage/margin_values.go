@@ -13,21 +13,19 @@ import (
 // valueOf returns the margin that the entries of one piece of work show. If they are incomplete, the least gap is still worth
 // knowing if it is negative, if it only differs from seed to seed, if it includes all retries of the holder
 // or the wait of a rival, or if the measurement has run out of runs.
-func (c *Coverage) valueOf(work string, l *searchplan.Ledger) grid.Margin {
+func valueOf(work string, l *searchplan.Ledger, explain func(*searchplan.Entry) string) grid.Margin {
 	value := grid.Margin{Work: work}
 	isBounded := true
 	for _, e := range l.Unmeasured() {
 		if isBounded {
-			value.Reason = whyAndCure(e.Reason) + c.promisesCure(e)
+			value.Reason = explain(e)
 		}
 		bounded := []searchplan.Reason{
 			searchplan.Varies, searchplan.Retries, searchplan.OnSchedule, searchplan.Diverted, searchplan.OutOfRuns,
 		}
 		isBounded = isBounded && slices.Contains(bounded, e.Reason)
 	}
-	isByLuck := func(e *searchplan.Entry) bool {
-		return e.Margin.IsByLuck() && e.Margin.Unfenced && e.Reason != searchplan.Retries
-	}
+	isByLuck := func(e *searchplan.Entry) bool { return finishesWithoutDeadline(e) && e.Reason != searchplan.Retries }
 	if isBounded && slices.ContainsFunc(l.Entries, isByLuck) {
 		value.Reason, isBounded = whyNoMargin[searchplan.NoDeadline], false
 	}
@@ -41,12 +39,11 @@ func (c *Coverage) valueOf(work string, l *searchplan.Ledger) grid.Margin {
 // ErrNoWork means that there is nothing to measure.
 var ErrNoWork = errors.New("in runs without faults, " + unmarked)
 
-// Margins returns the drift margin of each piece of work in the ledger.
+// Margins returns the drift margin of each piece of work in the search plan.
 func (c *Coverage) Margins() (margins []grid.Margin) {
-	work := c.workEntries()
-	for _, name := range distinct(work, func(e *searchplan.Entry) string { return e.Name }) {
-		own := slices.DeleteFunc(slices.Clone(work), func(e *searchplan.Entry) bool { return e.Name != name })
-		margins = append(margins, c.valueOf(name, &searchplan.Ledger{Entries: own}))
+	all, explain := measurementsOf(c.Ledger), newMarginExplainer(c).withAdvice
+	for _, name := range distinct(all, nameOf) {
+		margins = append(margins, valueOf(name, &searchplan.Ledger{Entries: named(all, name)}, explain))
 	}
 	return margins
 }

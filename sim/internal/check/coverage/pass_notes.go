@@ -13,19 +13,16 @@ import (
 //	         The code wrote to no p.Resource and entered no p.Critical, so only the test's own checks can notice two
 //	         clients that work at the same time.
 
-// passNotes only reads the coverage.
-type passNotes struct{ *Coverage }
-
-func (c passNotes) all() (r prose.Remarks) {
-	r.AddIf(c.unreachable() != "", "%s", c.unreachable())
+func passNotes(c *Coverage) (r prose.Remarks) {
+	r.AddIf(c.Reach.unreachable() != "", "%s", c.Reach.unreachable())
 	if c.IsInSuite { // its user has written neither the space nor the workload, which the other notes are about
 		return r
 	}
-	return slices.Concat(r, c.ofUnknownLocks(), c.ofRuns(), c.ofLeases())
+	return slices.Concat(r, notesOnUnknownLocks(c), notesOnRuns(c), notesOnLeases(c))
 }
 
-// ofUnknownLocks says what could not be checked, because the simulator doesn't know the code's lock.
-func (c passNotes) ofUnknownLocks() (r prose.Remarks) {
+// notesOnUnknownLocks says what could not be checked, because the simulator doesn't know the code's lock.
+func notesOnUnknownLocks(c *Coverage) (r prose.Remarks) {
 	usesOnlyRedis, isMarked := c.Grants == 0 && c.Traffic.Commands > 0, c.Marks.HasMarks()
 	r.AddIf(usesOnlyRedis && !isMarked && c.mayLock(),
 		"No lock is known, so only the test's own checks were made. See simtest.LockKeys and p.Critical.")
@@ -36,8 +33,8 @@ func (c passNotes) ofUnknownLocks() (r prose.Remarks) {
 	return r
 }
 
-// ofRuns says how the runs were made, and where their number or length doesn't fit the code.
-func (c passNotes) ofRuns() (r prose.Remarks) {
+// notesOnRuns says how the runs were made, and where their number or length doesn't fit the code.
+func notesOnRuns(c *Coverage) (r prose.Remarks) {
 	r.AddIf(len(c.Registries) > 0, "Each program also had its own copy of the package variables of %s, "+
 		"so that their registrations did not collide.", prose.Some(c.Registries))
 	r.AddIf(c.Mismatched > 0, "%d more scenarios were not checked, because they were generated for other TTLs "+
@@ -53,8 +50,8 @@ func (c passNotes) ofRuns() (r prose.Remarks) {
 	return r
 }
 
-// ofLeases says what has never happened to the leases, or suspiciously often.
-func (c passNotes) ofLeases() (r prose.Remarks) {
+// notesOnLeases says what has never happened to the leases, or suspiciously often.
+func notesOnLeases(c *Coverage) (r prose.Remarks) {
 	const waitIsNormalInOneOf = 15 // runs: a fault near the end of a run can keep a client of correct code waiting
 	r.AddIf(waitIsNormalInOneOf*c.Waited > c.Runs,
 		"In %d scenarios a client still waited for a lock at the end: is there a deadlock?", c.Waited)
@@ -62,7 +59,8 @@ func (c passNotes) ofLeases() (r prose.Remarks) {
 	r.AddIf(c.reachesNoDeadline(), "In the random scenarios no lease of p.Holds reached its deadline, so they do not show "+
 		"that a holder stops in time. Package simlock tests that.")
 	keptAllLocks := c.Grants > 0 && c.Expired == 0 && !c.Locks.UsesHolds
-	r.AddIf(keptAllLocks && !c.onlySections() && c.margin() == nil, "No lock was lost: let the work take longer.")
+	r.AddIf(keptAllLocks && !c.onlySections() && leastCompleteMargin(c.Ledger) == nil,
+		"No lock was lost: let the work take longer.")
 	r.AddIf(c.Grants > 0 && c.Code && !c.Marks.HasMarks(), "The code wrote to no p.Resource and entered no p.Critical, "+
 		"so only the test's own checks can notice two clients that work at the same time.")
 	return r

@@ -44,17 +44,17 @@ func ttlOfLongWork(o *outcome.Outcome) (long clock.Duration) {
 		return 0
 	}
 	ttls := map[int16]clock.Duration{} // by client: of the last key that it has set
-	heardAt := map[int16]int64{}       // by client: when it has learned that it has that key
+	answeredAt := map[int16]int64{}    // by client: when it has learned that it has that key
 	for i := range h.All {
 		e := &h.All[i]
-		from, hasHeard := heardAt[e.Client]
+		from, isAnswered := answeredAt[e.Client]
 		switch ttl, setsKey := target.LockTTL(e); {
 		case setsKey:
 			ttls[e.Client] = ttl
-			delete(heardAt, e.Client)
-		case e.Kind == history.Granted, e.Kind == history.Heard && !hasHeard:
-			heardAt[e.Client] = e.At
-		case (e.Kind == history.Left || event.IsUnfencedWrite(e)) && hasHeard && clock.Duration(e.At-from) > ttls[e.Client]/2:
+			delete(answeredAt, e.Client)
+		case e.Kind == history.Granted, e.Kind == history.Heard && !isAnswered:
+			answeredAt[e.Client] = e.At
+		case (e.Kind == history.Left || event.IsUnfencedWrite(e)) && isAnswered && clock.Duration(e.At-from) > ttls[e.Client]/2:
 			long = max(long, ttls[e.Client])
 		}
 	}

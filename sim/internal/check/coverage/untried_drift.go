@@ -13,23 +13,17 @@ import (
 
 // This file says what a margin lacks if it was measured without machines, where package time does not drift.
 
-var driftAnalyzer = analyzer{warnings: (*Coverage).driftWarnings}
+var driftAnalyzer = analyzer{warnings: func(c *Coverage) Warnings { return driftWarnings(newWorkTable(c), c.MinMargin) }}
 
-// driftCaveat returns the sentences that follow a margin, or "".
-func (c *Coverage) driftCaveat(m *searchplan.Margin) string {
-	switch {
-	case m.UntriedDrift > 0:
-		return fmt.Sprintf(". But the holder's deadline did not follow its clock, because package time did not drift. That drift "+
-			"would leave about %v. To try it, add this to a test file: %s", afterDrift(m), fullmode.Import)
-	case c.OnMachines, c.UsesLock, m.FollowsClock, !c.MayLoseToDrift():
-		return ""
-	}
-	return ". Package time did not drift, so a deadline that is kept with it has less. To try that, " + fullmode.Import
+// untriedDriftCaveat returns the sentences that follow a margin whose holder has ignored its slow clock.
+func untriedDriftCaveat(m *searchplan.Margin) string {
+	return fmt.Sprintf(". But the holder's deadline did not follow its clock, because package time did not drift. That drift "+
+		"would leave about %v. To try it, add this to a test file: %s", afterDrift(m), fullmode.Import)
 }
 
 // MayLoseToDrift reports whether some holder had a slow clock, and its deadline was not seen to follow that.
-func (c *Coverage) MayLoseToDrift() bool {
-	return slices.ContainsFunc(c.workEntries(), func(e *searchplan.Entry) bool {
+func MayLoseToDrift(plan *searchplan.Ledger) bool {
+	return slices.ContainsFunc(measurementsOf(plan), func(e *searchplan.Entry) bool {
 		m := e.Margin
 		return m != nil && !m.FollowsClock && rateOf(&m.In, m.In.Clients[m.Holder]).Cmp(clock.Rate{}) < 0
 	})
@@ -43,15 +37,16 @@ func afterDrift(m *searchplan.Margin) time.Duration {
 }
 
 // driftWarnings are about work whose margin the untried drift would use up, or take below MinMargin.
-func (c *Coverage) driftWarnings() (w Warnings) {
+func driftWarnings(work workTable, minMargin *clock.Duration) (w Warnings) {
 	var needed time.Duration
-	if c.MinMargin != nil {
-		needed = time.Duration(*c.MinMargin)
+	if minMargin != nil {
+		needed = time.Duration(*minMargin)
 	}
-	for _, r := range newWorkTable(c).rows {
-		for _, e := range r.entries {
+	for _, r := range work.rows {
+		for _, e := range r.measurements {
 			if m := e.Margin; stateOf(e) == hasMargin && m != nil && m.UntriedDrift > 0 && afterDrift(m) < needed {
-				w.addAbout(r.name, true, rules.UntriedDrift, "The work %q seems to have a drift margin of %v%s", e.Name, m.Rounded(), c.driftCaveat(m))
+				w.addAbout(r.name, true, rules.UntriedDrift, "The work %q seems to have a drift margin of %v%s",
+					e.Name, m.Rounded(), untriedDriftCaveat(m))
 				break
 			}
 		}

@@ -32,7 +32,8 @@ type markedWork struct {
 	BehindTimer string `json:"behind_timer,omitzero"`
 }
 
-// WorkFacts are what the runs have shown about the marked work of one target.Family. Its margins are in the ledger.
+// WorkFacts are what the runs have shown about the marked work of one name pattern, such as "job-*". Its margins
+// are in the search plan.
 type WorkFacts struct {
 	Runs       int    `json:"runs,omitzero"`     // that have reached it
 	IsUnfenced bool   `json:"unfenced,omitzero"` // some of it has no fencing token
@@ -43,16 +44,16 @@ type WorkFacts struct {
 	HasAcceptedOverlap bool `json:"accepted_overlap,omitzero"`
 }
 
-// workFacts are by the family of the work.
+// workFacts are by the name pattern of the work.
 type workFacts map[string]WorkFacts
 
 // maxWorkFacts bounds the record of a shard, because names may be drawn.
 const maxWorkFacts = 500
 
-// Add merges facts into what is known about a family of work.
-func (all *workFacts) Add(family string, f WorkFacts) {
-	if _, isKnown := (*all)[family]; isKnown || len(*all) < maxWorkFacts {
-		addAt(all, family, f)
+// Add merges facts into what is known about the work with a name pattern.
+func (all *workFacts) Add(pattern string, f WorkFacts) {
+	if _, isKnown := (*all)[pattern]; isKnown || len(*all) < maxWorkFacts {
+		addAt(all, pattern, f)
 	}
 }
 
@@ -73,12 +74,12 @@ func (w *markedWork) addWork(r run) {
 		facts.Line = cmp.Or(facts.Line, m.Site)
 		byName[m.Name] = facts
 	}
-	isCounted := map[string]bool{} // a run counts once for a family, however many of its names it has reached
+	isCounted := map[string]bool{} // a run counts once for a pattern, however many of its names it has reached
 	for _, name := range names {
-		family, facts := target.Family(name), byName[name]
-		facts.Runs = oneIf(!isCounted[family])
-		isCounted[family] = true
-		w.Work.Add(family, facts)
+		pattern, facts := target.Family(name), byName[name]
+		facts.Runs = oneIf(!isCounted[pattern])
+		isCounted[pattern] = true
+		w.Work.Add(pattern, facts)
 	}
 	if len(r.Accepted) > 0 {
 		for _, m := range Overlapping(r.Outcome, marks) {

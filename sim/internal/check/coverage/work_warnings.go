@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"driftlock/clock"
 	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/run/rules"
@@ -26,15 +27,14 @@ type workWarner struct {
 	hasUsedStore     bool // the code has called a store or a fake, in which its lock may be
 	hasControlWarned bool // that it could not take the lock away at all
 
-	// promisesCure returns a sentence if p.Promises would give the margin that an entry lacks.
-	promisesCure func(*searchplan.Entry) string
+	explain func(*searchplan.Entry) string // says why a measurement has failed, and what to do about that
 }
 
 func newWorkWarner(c *Coverage) workWarner {
 	return workWarner{
 		table: newWorkTable(c), plan: c.Ledger, allowed: c.AllowedWarnings,
 		hasUsedStore: c.Reach.UsedStore != "", hasControlWarned: len(c.controlWarnings()) > 0,
-		promisesCure: c.promisesCure,
+		explain: newMarginExplainer(c).withAdvice,
 	}
 }
 
@@ -48,9 +48,9 @@ func (ww workWarner) warnings() (w Warnings) {
 // ofControl warns if the negative control has not made two clients do the work of a row at once. The control only takes
 // Redis away, so it can't do that if the lock is elsewhere.
 func (ww workWarner) ofControl(r *workRow) (w Warnings) {
-	mayBeInStore := ww.hasUsedStore && (ww.table.showsLock(r) || ww.allowed.Cover(rules.NoControl, r.name))
+	mayBeInStore := ww.hasUsedStore && (r.showsLock || ww.allowed.Cover(rules.NoControl, r.name))
 	isLockElsewhere := ww.hasControlWarned || mayBeInStore
-	w.addAbout(r.name, r.needsControl && !r.IsNoticed && !isLockElsewhere, rules.UnnoticedWork,
+	w.addAbout(r.name, r.needsControl && !r.isNoticed && !isLockElsewhere, rules.UnnoticedWork,
 		"Nothing could have noticed a broken lock around %q: no two clients did that work at once when their leases were "+
 			"taken away. Does it have a lock that other machines see, and does it take simulated time?", r.name)
 	return w
@@ -58,19 +58,19 @@ func (ww workWarner) ofControl(r *workRow) (w Warnings) {
 
 // ofMargin warns if the work of a row has no drift margin, or one that is too small.
 func (ww workWarner) ofMargin(r *workRow) (w Warnings) {
-	switch state, e := r.margin(); state {
+	switch e := r.worst; r.margin {
 	case isNegative:
-		line := prose.If(r.Line != "", " The work is at "+r.Line+".")
-		cure := cmp.Or(marginCure(ww.plan, e, ""), DeadlineCure)
-		w.addAbout(r.name, !r.HasAcceptedOverlap, rules.NegativeMargin,
+		line := prose.If(r.line != "", " The work is at "+r.line+".")
+		advice := cmp.Or(negativeMarginAdvice(ww.plan, e, ""), DeadlineCure)
+		w.addAbout(r.name, !r.hasAcceptedOverlap, rules.NegativeMargin,
 			"The drift margin is %s, so another client can get the lock before the holder's deadline. "+
 				"No run has failed by that, because the measurement uses pauses, which excuse an overlap.%s "+
 				"To fix it, %s.",
-			marginText(ww.plan, e.Margin), line, cure)
+			marginText(ww.plan, e.Margin), line, advice)
 	case hasMargin:
 		loss := lossInBlackouts(e.Margin)
 		isUsedUp := loss > 0 && e.Margin.Is < loss
-		w.addAbout(r.name, isUsedUp && !r.HasAcceptedOverlap && !e.Margin.IsPromised, rules.NegativeMargin,
+		w.addAbout(r.name, isUsedUp && !r.hasAcceptedOverlap && !e.Margin.IsPromised, rules.NegativeMargin,
 			"The drift margin of %q is %s, but the blackouts of the space can take %s from it. To fix it, end the work "+
 				"that long before its key expires, or give a redlock the drift buffer that replay tune --blackout advises.",
 			r.name, figure(e.Margin), e.Margin.Round(loss))
@@ -80,9 +80,9 @@ func (ww workWarner) ofMargin(r *workRow) (w Warnings) {
 				"To fix it, %s; or send a fencing token with each write.",
 			e.Name, afterRenewal(e), whyNoDeadline(e), DeadlineCure)
 	case isUnmeasured:
-		w.addAbout(r.name, ww.table.warnsOfNoMargin(e), rules.NoMargin,
-			"The drift margin of %q could not be measured%s, so nothing shows that the work stops before its lease ends: %s%s.",
-			e.Name, afterRenewal(e), whyAndCure(e.Reason), ww.promisesCure(e))
+		w.addAbout(r.name, r.warnsOfNoMargin, rules.NoMargin,
+			"The drift margin of %q could not be measured%s, so nothing shows that the work stops before its lease ends: %s.",
+			e.Name, afterRenewal(e), ww.explain(e))
 	}
 	return w
 }
@@ -97,4 +97,15 @@ func whyNoDeadline(e *searchplan.Entry) string {
 		return whyNoMargin[e.Reason]
 	}
 	return whyNoMargin[searchplan.NoDeadline]
+}
+
+// lossInBlackouts returns how much of a margin the blackouts of the space can take, or 0 if it has none. The holder stands
+// still for one, and a server's clock catches up after another. No run aims at both, so a search alone would often miss that.
+func lossInBlackouts(m *searchplan.Margin) clock.Duration {
+	bound := m.In.ClockBound
+	if bound.Stop == 0 || len(m.In.Nodes) == 0 {
+		return bound.Stop
+	}
+	fastest := (clock.Drift(bound.DriftPPM) * clock.PPM).Rate()
+	return bound.Stop + clock.Duration(fastest.Reached(int64(bound.Jump)))
 }

@@ -73,7 +73,7 @@ func (s *Search) learnDates(o *outcome.Outcome) bool {
 			}
 			s.calendar.due = append(s.calendar.due, d.at)
 		}
-		s.Coverage.NoteDate(d.at, d.line)
+		s.Coverage.Timers.NoteDate(d.at, d.line)
 	}
 	s.fitLead()
 	return len(s.calendar.due) > 0

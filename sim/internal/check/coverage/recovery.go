@@ -14,7 +14,7 @@ import (
 	"driftlock/sim/internal/run/rules"
 )
 
-// This file says what the search has demanded of the code after faults, and how slowly the code has recovered.
+// This file says what the search has required of the code after faults, and how slowly the code has recovered.
 
 var recoveryAnalyzer = analyzer{
 	add: func(c *Coverage, r run) {
@@ -24,7 +24,7 @@ var recoveryAnalyzer = analyzer{
 		}
 	},
 	join:     func(c, other *Coverage) { c.Recovery.addSlow(other.Recovery.Slow) },
-	warnings: (*Coverage).recoveryWarnings,
+	warnings: func(c *Coverage) Warnings { return c.Recovery.warnings(&c.Setup) },
 }
 
 type recoveries struct {
@@ -39,7 +39,7 @@ func (c *recoveries) addSlow(slow outcome.SlowRecovery) {
 	}
 }
 
-// Demands are by the name of an action, and by the family of marked work.
+// Demands are by the name of an action, and by the name pattern of marked work.
 type Demands struct {
 	Actions DemandList `json:"actions,omitzero"`
 	Work    DemandList `json:"work,omitzero"`
@@ -89,7 +89,7 @@ func (d *Demand) isRefusedAnyway() bool { return d.isOnlyRefused() && d.OnlyRefu
 
 func (d *Demand) hasRecovered() bool { return d.isChecked() && !d.isOnlyRefused() }
 
-// isUnchecked reports whether nothing was demanded after faults. A demand that was given up has a warning of its own.
+// isUnchecked reports whether nothing was required after faults. A recovery check that was given up has a warning of its own.
 func (d *Demand) isUnchecked() bool { return d.State < GivenUp && !d.isChecked() }
 
 // A DemandState only rises. Records have its number.
@@ -103,7 +103,7 @@ const (
 	Stopped    // that is a failure of the test
 )
 
-// Of returns the demand with a name, which it adds if need be.
+// Of returns the recovery check with a name, which it adds if need be.
 func (list *DemandList) Of(name string) *Demand {
 	if *list == nil {
 		*list = DemandList{}
@@ -114,12 +114,12 @@ func (list *DemandList) Of(name string) *Demand {
 	return (*list)[name]
 }
 
-// in lists the names of the demands in a state, or returns "".
+// in lists the names of the recovery checks in a state, or returns "".
 func (list DemandList) in(state DemandState) string {
 	return prose.Some(list.names(func(d *Demand) bool { return d.State == state }))
 }
 
-// names returns the quoted names of some demands, sorted.
+// names returns the quoted names of some recovery checks, sorted.
 func (list DemandList) names(is func(*Demand) bool) (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(list)) {
 		if is(list.Of(name)) {
@@ -145,62 +145,63 @@ func (all Demands) onlyRefused() (texts []string) {
 	return texts
 }
 
-// heldAfterFaults returns the clauses of a brief summary about the demands.
-func (c *Coverage) heldAfterFaults() (r prose.Remarks) {
+// heldAfterFaults returns the clauses of a brief summary about the recovery checks.
+func (c *recoveries) heldAfterFaults(test *Setup) (r prose.Remarks) {
 	const shown = 3
 	add := func(format string, names []string) {
 		more := prose.If(len(names) > shown, fmt.Sprintf(" and %d more", len(names)-shown))
-		r.AddIf(len(names) > 0 && !c.IsCalm, format, strings.Join(names[:min(len(names), shown)], ", ")+more)
+		r.AddIf(len(names) > 0 && !test.IsCalm, format, strings.Join(names[:min(len(names), shown)], ", ")+more)
 	}
-	add("after faults, %s worked again", c.Recovery.Demands.names((*Demand).hasRecovered))
-	add("after some fault, the service only ever refused %s", c.Recovery.Demands.onlyRefused())
-	add("the service refused %s with and without faults", c.Recovery.Demands.names((*Demand).isRefusedAnyway))
-	add("recovery was not checked for %s", c.Recovery.Demands.names((*Demand).isUnchecked))
-	return append(r, c.stoppedWork()...)
+	add("after faults, %s worked again", c.Demands.names((*Demand).hasRecovered))
+	add("after some fault, the service only ever refused %s", c.Demands.onlyRefused())
+	add("the service refused %s with and without faults", c.Demands.names((*Demand).isRefusedAnyway))
+	add("recovery was not checked for %s", c.Demands.names((*Demand).isUnchecked))
+	return append(r, c.stoppedWork(test)...)
 }
 
 // stoppedWork says which work has stopped without any fault. That may be a job that is done, or one that is broken.
-func (c *Coverage) stoppedWork() (r prose.Remarks) {
+func (c *recoveries) stoppedWork(test *Setup) (r prose.Remarks) {
 	var longest clock.Duration
-	for name := range c.Recovery.Demands.Work { // Deterministic: only the greatest value is used
-		longest = max(longest, c.Recovery.Demands.Work.Of(name).StoppedIn)
+	for name := range c.Demands.Work { // Deterministic: only the greatest value is used
+		longest = max(longest, c.Demands.Work.Of(name).StoppedIn)
 	}
-	names := c.Recovery.Demands.Work.names(func(d *Demand) bool { return d.StoppedIn > 0 })
-	r.AddIf(len(names) > 0 && !c.IsInSuite, "%s stopped permanently in a run of %s without faults, while its lock "+
+	names := c.Demands.Work.names(func(d *Demand) bool { return d.StoppedIn > 0 })
+	r.AddIf(len(names) > 0 && !test.IsInSuite, "%s stopped permanently in a run of %s without faults, while its lock "+
 		"was still granted (if the work must go on, check that with p.Eventually)",
 		prose.Some(names), arith.Span(longest))
 	return r
 }
 
-// recovery returns the lines of a summary about the demands.
-func (c *Coverage) recovery() (r prose.Remarks) {
-	actions, work := c.Recovery.Demands.Actions, c.Recovery.Demands.Work
+// summary returns the lines of a summary about the recovery checks.
+func (c *recoveries) summary(test *Setup) (r prose.Remarks) {
+	actions, work := c.Demands.Actions, c.Demands.Work
 	isIrregular := func(d *Demand) bool { return d.State == Unreliable || d.State == unknowable }
-	isUntried := func(d *Demand) bool { return d.State == Demanded && d.Runs == 0 && !c.IsCalm }
+	isUntried := func(d *Demand) bool { return d.State == Demanded && d.Runs == 0 && !test.IsCalm }
 	add := func(format, names string) { r.AddIf(names != "", format, names) }
 	add("after faults, these actions were answered again: %s", prose.Some(actions.names((*Demand).hasRecovered)))
-	add("after some fault, the service only ever refused %s, which fails no test", prose.Some(c.Recovery.Demands.onlyRefused()))
+	add("after some fault, the service only ever refused %s, which fails no test", prose.Some(c.Demands.onlyRefused()))
 	add("the service refused %s with and without faults", prose.Some(actions.names((*Demand).isRefusedAnyway)))
 	add("after faults, this work resumed: %s", prose.Some(work.names((*Demand).hasRecovered)))
 	add("not checked for actions that also fail without faults: %s", actions.in(Unreliable))
 	add("not checked for actions whose calls in the recovery period gave no HTTP status and no outcome of model.Do, "+
 		"or ended the run: %s", actions.in(unknowable))
 	add("not checked for work that does not recur in each run without faults: %s", prose.Some(work.names(isIrregular)))
-	add("not checked for what the test allows to stop, or no run with faults has shown: %s", prose.Some(c.Recovery.Demands.names(isUntried)))
-	return append(r, c.stoppedWork()...)
+	add("not checked for what the test allows to stop, or no run with faults has shown: %s",
+		prose.Some(c.Demands.names(isUntried)))
+	return append(r, c.stoppedWork(test)...)
 }
 
-// recoveryWarnings name the slowest check, and the demands that the search has given up.
-func (c *Coverage) recoveryWarnings() (w Warnings) {
-	w.AddIf(c.Recovery.SlowRuns > 0, rules.RecoversSlowly, "Recovery is slow in %d runs: %q did not hold after %s without faults, but it "+
+// warnings name the slowest check, and the recovery checks that the search has given up.
+func (c *recoveries) warnings(test *Setup) (w Warnings) {
+	w.AddIf(c.SlowRuns > 0, rules.RecoversSlowly, "Recovery is slow in %d runs: %q did not hold after %s without faults, but it "+
 		"did after %s.%s",
-		c.Recovery.SlowRuns, c.Recovery.Slow.Check, arith.Span(c.Recovery.Slow.Failed), arith.Span(c.Recovery.Slow.Enough),
-		c.outsideSuite(" Recovery(d) on the space sets a limit."))
-	for _, list := range []DemandList{c.Recovery.Demands.Actions, c.Recovery.Demands.Work} {
+		c.SlowRuns, c.Slow.Check, arith.Span(c.Slow.Failed), arith.Span(c.Slow.Enough),
+		prose.If(!test.IsInSuite, " Recovery(d) on the space sets a limit."))
+	for _, list := range []DemandList{c.Demands.Actions, c.Demands.Work} {
 		w.AddIf(list.in(GivenUp) != "", rules.RecoversSlowly,
 			"After faults, %s often worked again only in a much longer recovery period, "+
 				"so later runs were not checked for stops-working.%s",
-			list.in(GivenUp), c.outsideSuite(" Recovery(d) on the space sets a longer recovery period."))
+			list.in(GivenUp), prose.If(!test.IsInSuite, " Recovery(d) on the space sets a longer recovery period."))
 	}
 	return w
 }
