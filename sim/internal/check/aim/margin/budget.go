@@ -13,8 +13,7 @@ import (
 //
 // The budget is counted in events, so it is the same on each computer, and busy code gets fewer runs than quiet code.
 
-// usualBudget pays for 3,000 runs of 300 events. A job that keeps reading and writing a fake has longer runs, and may need
-// more. Only a test changes the budget.
+// usualBudget pays for 3,000 runs of 300 events, or 800 runs of 1,700. Only a test changes it.
 var usualBudget = 1_500_000
 
 const (

@@ -7,6 +7,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/check/searchplan"
+	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
 
@@ -79,6 +80,33 @@ func TestWhatEstimatesShow(t *testing.T) {
 		conclude([]*requestEstimates{one}, false, false)
 		if one.Reason != c.want || c.want == searchplan.OK && one.Margin.Is != 90*ms {
 			t.Errorf("%s: got %+v", c.name, one.Entry)
+		}
+	}
+}
+
+func TestSeedsMayDifferByTheJitterOfTheLatency(t *testing.T) {
+	constant, varying := network.Delay{Min: 10 * ms}, network.Delay{Law: network.Uniform, Min: ms, Max: 10 * ms}
+	for _, c := range []struct {
+		name          string
+		latency       network.Delay
+		first, second clock.Duration
+		want          bool
+	}{
+		{"within the jitter", varying, 2 * sec, 2*sec + 18*ms, true},
+		{"beyond the jitter", varying, 2 * sec, 2*sec + 19*ms, false},
+		{"no jitter", constant, 2 * sec, 2*sec + 5*ms, false},
+		{"a small margin", varying, 100 * ms, 105 * ms, false},
+		{"a small margin within the precision", varying, 10 * ms, 11 * ms, true},
+		{"a negative margin", varying, -2 * sec, -2*sec + 5*ms, false},
+	} {
+		found := func(seed uint64, is clock.Duration) estimate {
+			margin := &searchplan.Margin{Is: is}
+			margin.In.Network.Request.Delay, margin.In.Network.Reply.Delay = c.latency, c.latency
+			return estimate{seed: seed, margin: margin}
+		}
+		both := requestEstimates{estimates: []estimate{found(1, c.first), found(2, c.second)}}
+		if got := both.isConfirmed(); got != c.want {
+			t.Errorf("%s: got %v", c.name, got)
 		}
 	}
 }

@@ -43,6 +43,22 @@ type estimate struct {
 // near reports whether two times are the same, but for the precision and a server's rounding.
 func near(a, b clock.Duration) bool { return max(a-b, b-a) <= 6*precision }
 
+// confirms reports whether two seeds have shown the same margin.
+//
+// If the space has a latency of 1 ms to 10 ms, each seed draws other delays for the holder's request and the rival's reply.
+// A margin of 2 s then differs by up to 18 ms between seeds, and only luck would bring two of them within the precision. So
+// margins may differ by that jitter, up to a hundredth of the smaller one. A margin near or below zero gets no such
+// allowance, because a further seed may change the verdict.
+func (f estimate) confirms(other estimate) bool {
+	if f.seed == other.seed || f.margin == nil || other.margin == nil {
+		return false
+	}
+	smaller, larger := min(f.margin.Is, other.margin.Is), max(f.margin.Is, other.margin.Is)
+	request, reply := f.margin.In.Network.Request.Delay, f.margin.In.Network.Reply.Delay
+	jitter := max(0, request.Max-request.Min) + max(0, reply.Max-reply.Min) // a constant delay has no Max
+	return near(smaller, larger) || larger-smaller <= min(jitter, smaller/100)
+}
+
 func (f estimate) hasMargin() bool { return f.margin != nil && f.skipReason == searchplan.OK }
 
 func (f estimate) isNegative() bool { return f.margin != nil && f.margin.Is < 0 }
@@ -129,7 +145,7 @@ func (t *requestEstimates) isConfirmed() bool {
 			isKeptOut := least.skipReason == searchplan.NoRivalGetsIn || least.skipReason == searchplan.NeverExpires
 			return !isKeptOut || least.alone || f.seed != least.seed
 		}
-		return f.margin != nil && near(f.margin.Is, least.margin.Is) && f.seed != least.seed
+		return f.confirms(least)
 	})
 }
 
