@@ -20,7 +20,7 @@ func (v *env) demandsDeadline() bool {
 	return v.OnlyMargin || v.Options.MinMargin != nil || v.Options.Correctness
 }
 
-// pauseForOverlap returns ledger.Margin.NeedsPause for an estimate with a margin.
+// pauseForOverlap returns searchplan.Margin.NeedsPause for an estimate with a margin.
 func (r *cutResult) pauseForOverlap(f *estimate) clock.Duration {
 	pause := f.margin.Is + r.exit.totalDelay(holderDelay.isPause)
 	if pause <= 0 || f.rivalWaits || !r.isBrief(r.lease()-f.margin.RivalWait) {

@@ -29,7 +29,7 @@
 //  4. Delays of the holder find the holderExit. Read holder.go, which lists them with an example for each. Above, no pause
 //     leads to work after 9.045 s, which shows a deadline (holder_pauses.go). Late replies may then move that deadline
 //     (holder_replies.go), or let a request outlast it (last_request.go) while the renewals are lost (renewals.go).
-//  5. Entry minus exit is the estimate of that cut point, and a cutResult has both (cut_point.go). If the estimate is
+//  5. Entry minus exit is the estimate of that cut point (cut_point.go), and a cutResult has both. If the estimate is
 //     negative, a run with both violates an invariant (overlap.go).
 //  6. The least estimate is the margin, once two seeds agree on it (estimates.go). A random search may then lower it
 //     (refuter.go).

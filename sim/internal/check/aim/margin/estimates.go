@@ -3,7 +3,6 @@ package margin
 import (
 	"slices"
 
-	"driftlock/clock"
 	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/internal/outcome/target"
 )
@@ -17,70 +16,6 @@ type requestEstimates struct {
 	estimates []estimate
 
 	hasExtremeTTLs bool // the code draws its TTL, and the estimates have the shortest and the longest
-}
-
-// An estimate is the margin that one cut point has shown with one seed, or the reason why it has shown none.
-type estimate struct {
-	margin     *searchplan.Margin // with a reason, it is too large or nil
-	result     *cutResult         // with the trial in which the holder of that margin has worked the latest
-	skipReason searchplan.Reason
-	works      clock.Duration // for how long after the cut a holder works without a delay
-
-	ttl                 clock.Duration // of the last key that the holder has set as a lock before the cut point, or 0
-	seed                uint64
-	alone, bareMajority bool // see baseline.alone and baseline.unreachableVoters
-	hasSpareVoters      bool // the holder had peers, and could reach all of them
-	hasStandIn          bool // one of those had not answered, and might have in place of a late one
-
-	isPrompt bool // the rival began as soon as it asked: see rivalEntry.isPrompt
-	unmoved  bool // nothing could make the holder work later
-	excused  bool // the margin is negative, and a pause of the rival has excused the overlap
-	idle     bool // the cut point makes no difference to the work or its lease
-
-	rivalWaits bool // the rival asks on a schedule, and was not seen at the end of the lease, so the margin may include its wait
-}
-
-// near reports whether two times are the same, but for the precision and a server's rounding.
-func near(a, b clock.Duration) bool { return max(a-b, b-a) <= 6*precision }
-
-// confirms reports whether two seeds have shown the same margin.
-//
-// If the space has a latency of 1 ms to 10 ms, each seed draws other delays for the holder's request and the rival's reply.
-// A margin of 2 s then differs by up to 18 ms between seeds, and only luck would bring two of them within the precision. So
-// margins may differ by that jitter, up to a hundredth of the smaller one. A margin near or below zero gets no such
-// allowance, because a further seed may change the verdict.
-func (f estimate) confirms(other estimate) bool {
-	if f.seed == other.seed || f.margin == nil || other.margin == nil {
-		return false
-	}
-	smaller, larger := min(f.margin.Is, other.margin.Is), max(f.margin.Is, other.margin.Is)
-	request, reply := f.margin.In.Network.Request.Delay, f.margin.In.Network.Reply.Delay
-	jitter := max(0, request.Max-request.Min) + max(0, reply.Max-reply.Min) // a constant delay has no Max
-	return near(smaller, larger) || larger-smaller <= min(jitter, smaller/100)
-}
-
-func (f estimate) hasMargin() bool { return f.margin != nil && f.skipReason == searchplan.OK }
-
-func (f estimate) isNegative() bool { return f.margin != nil && f.margin.Is < 0 }
-
-func (f estimate) gaveUp() bool { return f.margin != nil && f.margin.GaveUp }
-
-// hasHolderOf reports whether an estimate with a margin says all about the holder of another seed.
-func (f estimate) hasHolderOf(other estimate) bool {
-	sameWork := max(f.works-other.works, other.works-f.works) <= precision
-	return f.unmoved && f.seed != other.seed && f.bareMajority == other.bareMajority && sameWork
-}
-
-func (f estimate) hasGrantorFault() bool { return f.margin != nil && f.margin.Ending.Kind != "" }
-
-// mayDoWithoutGrantorFault reports whether another seed may show the same margin without the fault that has ended the
-// lease. The restart of a peer also clears what its failed attempts have left, and a report should not blame it for that.
-func (f estimate) mayDoWithoutGrantorFault(known []estimate) bool {
-	const tries = 3 // the seed from which on the fault is blamed. Each earlier seed costs a measurement
-	isSame := func(other estimate) bool {
-		return other.margin != nil && !other.hasGrantorFault() && near(other.margin.Is, f.margin.Is)
-	}
-	return f.hasGrantorFault() && !f.alone && (f.seed < tries || slices.ContainsFunc(known, isSame))
 }
 
 // least returns the estimate with the least margin, or else the first. Of two that are the same, it prefers one without the

@@ -10,9 +10,13 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file finds the earliest rival without knowing how long the lease is. A trial cuts the holder off for a few times
-// its scale, which is a guess of that length. Take code that sets a rate limit's key for 1 s, and keeps a lease of 30 s
-// in a table:
+// This file finds out when a rival can take over a lease, without knowing how long that lease is. The holder is the client
+// that has the lease, and a rival is any other client. A trial is a run that cuts the holder off from the network after one
+// of its requests, which is the cut point.
+//
+// Each trial has a scale, which is a guess of the lease's length. The search trusts what happens until the horizon, which
+// is two scales after the cut, and the outage lasts somewhat longer. Take code that sets a rate limit's key for 1 s, and
+// keeps a lease of 30 s in a table:
 //
 //	scale   the rival
 //	1 s     never gets in
@@ -23,7 +27,8 @@ import (
 
 // A leaseFinder tries longer and longer outages at one cut point.
 type leaseFinder struct {
-	*env
+	*env // the settings of the test, and the means to run its code
+
 	seed    uint64
 	guesses leaseGuesses
 
@@ -39,8 +44,12 @@ type leaseGuesses struct {
 	deadline clock.Duration // from the cut to the end of the longest pause after which the holder works
 }
 
-// findLease is tryEachRival with longer and longer outages, until one outlasts the lease. A long-lived key may be a
-// cache entry, so its TTL is tried only if the holder still works at the end of all others.
+// guesses returns what a finished cut point suggests for the next one.
+func (r *cutResult) guesses() leaseGuesses {
+	return leaseGuesses{scale: r.scale, lease: r.lease(), deadline: r.deadline}
+}
+
+// findLease looks for the earliest rival at larger and larger scales, until one is large enough for the lease.
 func (l leaseFinder) findLease(b *baseline, a cutPoint) (r *cutResult, why searchplan.Reason) {
 	scales := l.scalesToMeasure(b.sc.Lock.TTL)
 	for _, scale := range scales {
@@ -48,14 +57,12 @@ func (l leaseFinder) findLease(b *baseline, a cutPoint) (r *cutResult, why searc
 			continue
 		}
 		r, why = l.tryEachRival(&trialRunner{env: l.env, baseline: b, cutPoint: a, scale: scale, deadline: l.guesses.deadline})
-		stopsLate := r.entry.holderExits() > r.horizon() && !r.entry.isStillInside
-		outlasts := why == searchplan.OK && (r.entry.rivalEnters > r.horizon() || stopsLate)
-		mayHaveLongerLease := scale < max(slices.Max(l.knownTTLs(b.sc.Lock.TTL)), usualLease) && !l.settings.HasTTL
-		mayWorkLater := why == searchplan.NoTrace && mayHaveLongerLease
-		if why != searchplan.NoRivalGetsIn && !outlasts && !mayWorkLater || !l.mayRun() {
+		if !l.needsLargerScale(r, why) || !l.mayRun() {
 			break
 		}
 	}
+
+	// A very long-lived key is more likely a cache entry. Its TTL is tried only if the holder has never stopped working.
 	for _, scale := range l.unscaledTTLs(r.scale) {
 		if why == searchplan.NoRivalGetsIn && r.entry.isStillInside && r.canAfford(scale) {
 			r, why = l.tryEachRival(&trialRunner{env: l.env, baseline: b, cutPoint: a, scale: scale})
@@ -64,14 +71,37 @@ func (l leaseFinder) findLease(b *baseline, a cutPoint) (r *cutResult, why searc
 	return r, why
 }
 
+// needsLargerScale reports whether the lease may be too long for the scale that was just tried.
+func (l leaseFinder) needsLargerScale(r *cutResult, why searchplan.Reason) bool {
+	switch why {
+	case searchplan.NoRivalGetsIn:
+		return true
+	case searchplan.OK: // a rival has got in
+		holderStopsLate := r.entry.holderExits() > r.horizon() && !r.entry.isStillInside
+		return r.entry.rivalEnters > r.horizon() || holderStopsLate
+	case searchplan.NoTrace: // the holder did no work during the outage, but under a longer lease it may begin later
+		longestLease := max(slices.Max(l.knownTTLs(r.sc.Lock.TTL)), usualLease)
+		return r.scale < longestLease && !l.settings.HasTTL // a TTL that the test has set needs no guessing
+	}
+	return false
+}
+
+// reportLongLease tells the rest of the search about a lease that none of its outages outlasts, so that it can plan a
+// longer outage. A test that names the keys of its locks has no unknown lease.
+func (r *cutResult) reportLongLease() {
+	if lease := r.lease(); r.entry.isAtExpiry && len(r.Options.LockKeys) == 0 && !r.testbed.AimsOutageOf(lease) {
+		r.testbed.FoundLease(lease)
+	}
+}
+
 // canAfford reports whether trials of a longer scale would be of a usual size, even if the code is as active all the time.
 func (e *trialRunner) canAfford(scale clock.Duration) bool {
 	const mostEvents = 200_000 // about a second for each trial; more would find longer leases of busy code
 	return e.lastRun != nil && clock.Duration(e.lastRun.History.Len())*(scale/e.scale) <= mostEvents
 }
 
-// tryEachRival is findRival, with each client as the first rival if they have different roles or the first does not
-// get in.
+// tryEachRival finds the earliest rival at one scale. One client is usually enough as the rival. The others get their turn
+// if that one doesn't get in, or if the clients run different code, which HasRoles says.
 func (l leaseFinder) tryEachRival(e *trialRunner) (*cutResult, searchplan.Reason) {
 	best := &cutResult{trialRunner: e}
 	why := best.findRival(l.guesses.lease)
@@ -88,6 +118,8 @@ func (l leaseFinder) tryEachRival(e *trialRunner) (*cutResult, searchplan.Reason
 	if why != searchplan.OK {
 		return best, why
 	}
+
+	// The rival may get in earlier still if its requests are late, or if it needn't wait for a timer before its work.
 	undelayed, rivals := best.entry.unpaused, rivalSearch{best.trialRunner}
 	if delaysRivals(l.seed) {
 		rivals.delayRival(&best.entry, l.isTrustedTooLong)

@@ -37,6 +37,11 @@ func (r *cutResult) provokeOverlap() bool {
 	return r.runOverlaps(trials)
 }
 
+// isExcusedByRivalsPause reports whether the overlap would fail the test if only the rival didn't have to be paused for it.
+func (r *cutResult) isExcusedByRivalsPause() bool {
+	return r.work.unfenced && r.entry.rival.pause.For > 0 && r.exit.pause() == nil
+}
+
 // runOverlaps runs trials in which holder and rival should work at once, and reports whether one has failed by that.
 func (r *cutResult) runOverlaps(trials []trial) (failed bool) {
 	for _, t := range trials {
