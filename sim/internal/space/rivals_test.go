@@ -59,3 +59,23 @@ func TestClientsStartAsAKeyExpires(t *testing.T) {
 		t.Errorf("clients start in turn in %d of 80 scenarios, want about 30", inTurn)
 	}
 }
+
+// A latency near the node timeout would hide the short overlap that clients which start in turn are meant to show.
+func TestClientsInTurnGetNoLatencyNearTheTimeout(t *testing.T) {
+	sp := Drift(clock.Percent).TTL(10*time.Second).Clients(2, 2).ForWorkload()
+	slowScenarios := 0
+	for seed := range uint64(200) {
+		sc := Generate(sp, seed)
+		delay := time.Duration(sc.Network.Request.Delay.Min)
+		if isNearTimeout := delay >= 125*time.Millisecond && delay <= 240*time.Millisecond; !isNearTimeout {
+			continue
+		}
+		slowScenarios++
+		if sc.Clients[1].Start > 0 {
+			t.Errorf("seed %d: the clients start in turn, and a request takes %v", seed, delay)
+		}
+	}
+	if slowScenarios < 20 {
+		t.Errorf("%d of 200 scenarios have a latency near the timeout, want about 35", slowScenarios)
+	}
+}
