@@ -131,7 +131,8 @@ func TestSavedFailureSaysThatTheSpaceRulesItOut(t *testing.T) {
 	d := newDesk(t, "needs drift")
 	d.shell("$TEST", "it woke early", "status 1")
 	d.shell("$TEST", "which an earlier run has saved", "!"+note, "status 1")
-	d.shell("PREVENTED=1 $TEST", "which an earlier run has saved", note, "status 1")
+	d.shell("PREVENTED=1 $TEST", "does not run, because .* clock_bound.drift_ppm from 5000 to 10", "no run has failed")
+	d.shell(asOlderFile+"PREVENTED=1 $TEST", "which an earlier run has saved", note, "status 1") // its drift is not known
 }
 
 func TestSavedFailureWithFastClockSuggestsWallClock(t *testing.T) {

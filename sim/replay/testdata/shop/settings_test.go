@@ -32,9 +32,13 @@ func holdsToTheEnd(p *sim.Process) {
 	}
 }
 
-func propertyOfDrift(t *testing.T, w sim.Workload) func(*rapid.T) {
+func driftSpace() sim.Space {
 	f, _ := strconv.ParseFloat(factor(), 64)
-	space := sim.Drift(drift()).TTL(10 * time.Second).Factor(f)
+	return sim.Drift(drift()).TTL(10 * time.Second).Factor(f)
+}
+
+func propertyOfDrift(t *testing.T, w sim.Workload) func(*rapid.T) {
+	space := driftSpace()
 	return func(rt *rapid.T) { simtest.Run(t, rt, simtest.Scenarios(space).Draw(rt, "scenario"), w) }
 }
 
@@ -43,6 +47,10 @@ func TestSettingOfSteps(t *testing.T) { simtest.Property(t, propertyOfDrift(t, n
 func TestSettingOfWorkload(t *testing.T) { simtest.Property(t, propertyOfDrift(t, holdsToTheEnd)) }
 
 func TestSettingUnderRapid(t *testing.T) { rapid.Check(t, propertyOfDrift(t, holdsToTheEnd)) }
+
+func TestSettingOfCheckedSteps(t *testing.T) { simtest.Check(t, driftSpace(), nil) }
+
+func TestSettingOfCheckedWorkload(t *testing.T) { simtest.Check(t, driftSpace(), holdsToTheEnd) }
 
 func TestSettingByHand(t *testing.T) {
 	sc := scenario.Plain(1, 1)
