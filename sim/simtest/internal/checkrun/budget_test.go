@@ -18,13 +18,13 @@ func TestTimeoutThatCutsTheBudgetIsReported(t *testing.T) {
 	c := (&Test{SavedFiles: func(*testing.T) []string { return nil }}).newCheck(t, sim.Service().Clients(2, 2), func(p *sim.Process) { p.Sleep(time.Second) }, nil)
 	defer c.Judge.Close()
 	how := searchFlags{Time: time.Hour, Shard: job.Shard{Index: 1, Of: 2}}
-	if cut := c.newSearcher(how, c.newStart(how)).budget.TimeCut(); cut != 0 {
+	if cut := newSearcher(c, how, c.newStart(how)).budget.TimeCut(); cut != 0 {
 		t.Errorf("a search that ends before its time has lost %v", cut)
 	}
-	s := c.newSearcher(how, searchStart{Seed: 1, Limits: search.TimeLimits{Extra: time.Now()}})
+	s := newSearcher(c, how, searchStart{Seed: 1, Limits: search.TimeLimits{Extra: time.Now()}})
 	s.run()
 	var merged coverage.Coverage
-	merged.Join(s.Result.Coverage)
+	merged.Join(s.result.Coverage)
 	const want = "-timeout has taken up to 1h0m"
 	for _, got := range []string{merged.Warnings().String(), merged.Extent("")} {
 		if !strings.Contains(got, want) {
@@ -43,10 +43,10 @@ func TestSearchGoesOnWhileUndecided(t *testing.T) {
 	lockKeys := world.WithRules(func(c *config.Config) { c.LockKeys = []string{"lock:*"} })
 	c := (&Test{SavedFiles: func(*testing.T) []string { return nil }}).newCheck(t, sim.Faulty().Nodes(1, 1).Clients(2, 3), ownKey, []sim.Option{lockKeys})
 	defer c.Judge.Close()
-	s := c.newSearcher(searchFlags{Shard: job.Whole}, searchStart{Seed: 1})
+	s := newSearcher(c, searchFlags{Shard: job.Whole}, searchStart{Seed: 1})
 	s.budget = search.NewBudget(search.Wish{Count: 5, HasCount: true})
 	s.searchShare()
-	covered := s.Result.Coverage
+	covered := s.result.Coverage
 	if err := covered.Err("test"); err == nil || !strings.Contains(err.Error(), "no two clients competed") {
 		t.Errorf("after %d scenarios: %v", covered.Runs, err)
 	}

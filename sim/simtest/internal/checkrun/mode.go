@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 
+	"driftlock/internal/job"
 	"driftlock/sim/internal/check/search"
 	"driftlock/sim/simtest/internal/testenv"
 )
@@ -54,6 +55,15 @@ type searchStart struct {
 	// FirstSeed decides the inputs of the first runs. It is 0 in a shard: each may have another seed, and all must make
 	// the same.
 	FirstSeed uint64
+}
+
+// newStart returns the start of a search that begins now.
+func (c *check) newStart(flags searchFlags) searchStart {
+	start := searchStart{Seed: searchSeed(), Limits: c.newBudget(flags.Time, false).TimeLimits}
+	if flags.Shard == job.Whole {
+		start.FirstSeed = start.Seed
+	}
+	return start
 }
 
 // shrinkVariable names the file with the scenario that a subprocess is to shrink.
