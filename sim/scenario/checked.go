@@ -23,8 +23,8 @@ func (w CheckedWith) IsZero() bool {
 	return !w.Workload && !hasOption && !w.OwnCheck && len(w.Flags) == 0
 }
 
-// SavedWith records the state of a test and of its file when the test saved a failure. Only simtest.Run records the test's
-// settings. They are those of the scenario that the test passed to Run, before shrinking.
+// SavedWith records the state of a test and of its file when the test saved a failure. The test's settings are those of
+// the space of simtest.Check, or of the scenario that the test passed to simtest.Run, before shrinking.
 type SavedWith struct {
 	File     string         `json:"file,omitzero"`  // a checksum of the file's own scenario
 	Given    string         `json:"given,omitzero"` // a checksum of the scenario that the test passed to Run
