@@ -100,10 +100,8 @@ func mergeSearch(cmd *cobra.Command, files []string, f resultFlags) error {
 		return incomplete(cmd, gaps)
 	case result.Violated > 0:
 		return errViolation
-	case result.ShowsNothing():
-		return searchjob.ErrShowsNothing
 	}
-	return nil
+	return result.Inconclusive()
 }
 
 // saveMerged writes a record, unless a search is using that file.

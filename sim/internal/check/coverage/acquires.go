@@ -41,7 +41,8 @@ func LockEvidence(h *history.History, v *verdict.Verdict, runsSteps bool) Eviden
 	return e
 }
 
-// endsInFirstLease reports whether a run has ended while its first holder still worked toward its first deadline.
+// endsInFirstLease reports whether a run has ended while its first holder still worked: either the lease was still valid, or
+// the work has outlasted it, and the holder has released it only when the run was over.
 //
 // It is false for work that is meant to last, such as a leader's. Such work renews its lease or writes as it goes, or has
 // no deadline that the simulator knows.
@@ -51,7 +52,11 @@ func endsInFirstLease(h *history.History, v *verdict.Verdict) bool {
 	}
 	first, until := &v.Leases[0], int64(h.Scenario.Until)
 	hasDeadline := !first.Inferred() && !arith.IsEndless(first.Deadline)
-	if !hasDeadline || first.TrustEnds < until || h.End < until {
+	isLateRelease := func(e history.Event) bool {
+		return e.At >= until && e.Kind == history.Releasing && h.Text(e.Owner) == first.Owner
+	}
+	stillWorked := first.TrustEnds >= until || slices.ContainsFunc(h.All, isLateRelease)
+	if !hasDeadline || !stillWorked || h.End < until {
 		return false
 	}
 	progress := []history.EventKind{history.Extended, history.Used, history.Stored, history.Wrote, history.Left, history.Ended}

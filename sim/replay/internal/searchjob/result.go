@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"driftlock/sim/internal/check/coverage"
 	"driftlock/sim/scenario"
 )
 
@@ -17,6 +18,9 @@ type Result struct {
 	Excused  uint64 `json:"excused"`  // violated, but Plan.Bugs passes over it
 	NoGrant  uint64 `json:"no_grant"` // no violation, and no lock either
 	Skipped  uint64 `json:"skipped"`  // Plan.Set does not fit the scenario
+
+	// CutShort is no further outcome. It counts the runs that ended before their first holder was done.
+	CutShort uint64 `json:"cut_short,omitzero"`
 
 	// Findings are sorted by kind, then by seed, and are the first Kept of each kind. So memory is
 	// bounded, a common kind hides no rare one, and shards merge into exactly the whole.
@@ -54,6 +58,7 @@ func (r *Result) Add(other *Result) {
 	r.Excused += other.Excused
 	r.NoGrant += other.NoGrant
 	r.Skipped += other.Skipped
+	r.CutShort += other.CutShort
 	for _, f := range other.Findings {
 		r.keep(f)
 	}
@@ -85,8 +90,16 @@ func (r *Result) Check() error {
 	return nil
 }
 
-// ShowsNothing reports whether no run tested the lock.
-func (r *Result) ShowsNothing() bool { return r.Held+r.Violated+r.Excused == 0 }
+// Inconclusive returns an error if a whole search without a violation has not tested the lock. It asks the same table of
+// reasons as a test does.
+func (r *Result) Inconclusive() error {
+	e := coverage.Evidence{Runs: int(r.Seeds - r.Skipped), Grants: int(r.Held + r.Excused), CutShort: int(r.CutShort)}
+	e.Acquires.WantsLock = true // the clients follow the steps of their scenario
+	if why := e.Inconclusive(coverage.CodeIsCorrect); why != nil {
+		return fmt.Errorf("%s, so the search is inconclusive", why.What)
+	}
+	return nil
+}
 
 // String returns the counts as a sentence.
 func (r *Result) String() string {
