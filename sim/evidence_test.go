@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
@@ -46,6 +47,16 @@ func TestInconclusiveSearch(t *testing.T) {
 			return clock.Sleep(ctx, p.Clock(), time.Hour)
 		})
 	})
+	acquires := func(then func(*sim.Process, redlock.Token)) sim.Option {
+		return sim.Do(func(p *sim.Process) {
+			if token, err := p.Lock().Acquire(p.Context(), "k", ttl); err == nil {
+				p.Sleep(time.Hour)
+				then(p, token)
+			}
+		})
+	}
+	outlasts := acquires(func(p *sim.Process, token redlock.Token) { p.Lock().Release(p.Context(), "k", token) })
+	idles := acquires(func(*sim.Process, redlock.Token) {})
 	for name, c := range map[string]struct {
 		space sim.Space
 		seeds uint64
@@ -55,6 +66,8 @@ func TestInconclusiveSearch(t *testing.T) {
 		"the server is down":     {down, 20, worksFor(ttl, 0), "no lock was granted in 20 scenarios"},
 		"too few seeds to tell":  {down, 3, worksFor(ttl, 0), ""},
 		"the lease outlasts all": {calm, 20, worksFor(time.Hour, 50*time.Minute), "most runs ended before their first holder"},
+		"the work outlasts all":  {calm, 20, outlasts, "most runs ended before their first holder"},
+		"idle after its lease":   {calm, 20, idles, ""},
 		"short work":             {calm, 20, worksFor(time.Hour, time.Millisecond), ""},
 		"a leader":               {calm, 20, leads, ""},
 		"code without a lock":    {down, 20, sim.Do(func(*sim.Process) {}), ""},
@@ -68,6 +81,31 @@ func TestInconclusiveSearch(t *testing.T) {
 		}
 		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+// A renewed lease reaches its deadline only if a partition cuts its holder off. Clocks within ±2 % need a factor of 0.0392.
+func TestSearchLetsRenewalsFail(t *testing.T) {
+	testkit.Thorough(t)
+	t.Parallel()
+	const ttl = 10 * time.Second
+	renews := sim.Do(func(p *sim.Process) {
+		_ = redlock.Do(p.Context(), p.Lock(), "k", ttl, func(ctx context.Context, _ redlock.Token) error {
+			defer p.Critical("k")()
+			return clock.Sleep(ctx, p.Clock(), 15*time.Second)
+		})
+	})
+	for factor, isSafe := range map[float64]bool{0.01: false, 0.04: true} {
+		space := sim.Drift(2 * clock.Percent).TTL(ttl).Factor(factor)
+		breaks := found(sim.Search{Space: space, Seeds: 100, Jobs: 1}, renews)
+		if isSafe != (len(breaks) == 0) {
+			t.Errorf("a factor of %v has %d violations", factor, len(breaks))
+		}
+		for _, b := range breaks {
+			if v, err := sim.Test(sim.Generate(space.ForWorkload(), b.Seed), renews); err != nil || v.OK() {
+				t.Errorf("seed %d does not fail again: %v", b.Seed, err)
+			}
 		}
 	}
 }

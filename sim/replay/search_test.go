@@ -60,6 +60,22 @@ func TestSearchSet(t *testing.T) {
 	expect(t, "run "+strings.Replace(strings.Fields(again)[1], "drift", "r.jsonl", 1), 1, "drift factor 0")
 }
 
+// A search is judged as a whole, whether it runs at once, in shards, or from its record.
+func TestInconclusiveSearch(t *testing.T) {
+	for set, want := range map[string]string{
+		"until=2s":                         "most runs ended before their first holder was done, so the search is inconclusive",
+		"network.request.loss_ppm=1000000": "no lock was granted, so the search is inconclusive",
+	} {
+		t.Chdir(t.TempDir())
+		search := "search --factor 0.02 --seeds 20 --set " + set
+		expect(t, search+" --records all.jsonl", 2, want)
+		expect(t, search+" --records all.jsonl", 2, want)
+		expect(t, search+" --shard 1/2 --records a.jsonl", 0)
+		expect(t, search+" --shard 2/2 --records b.jsonl", 0)
+		expect(t, "merge a.jsonl b.jsonl", 2, want)
+	}
+}
+
 // An interrupter sends this process a Ctrl-C when the command first prints.
 type interrupter struct{ text bytes.Buffer }
 
