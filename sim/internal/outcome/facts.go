@@ -19,14 +19,13 @@ import (
 )
 
 // The judge, the coverage, the search and the report ask many of the same questions about a run. This file answers each
-// in one place. Three of them are easy to confuse, because each asks in its own way whether a run is free of faults:
+// in one place. Two of them are easy to confuse, because each asks in its own way whether a run is free of faults:
 //
-//	the scenario has only      OnlyDrifts  IsFaultless  HasOnlyAimedFaults
-//	a clock that is 1 % fast   true        true         false
-//	an aimed pause             false       false        true
-//	a crash at 5s              false       false        false
-//	requests lost at random    false       false        true
-//	replies lost at random     true        false        true
+//	the scenario has only      IsFaultless  HasOnlyAimedFaults
+//	a clock that is 1 % fast   true         false
+//	an aimed pause             false        true
+//	a crash at 5s              false        false
+//	messages lost at random    false        true
 
 // Has reports whether the run has an event of a kind.
 func (o *Outcome) Has(kind history.EventKind) bool {
@@ -42,16 +41,21 @@ func (o *Outcome) Drifts() bool { return Drifts(o.Scenario) }
 // Drifts reports whether a clock runs fast or slow in a scenario.
 func Drifts(sc scenario.Scenario) bool { return scenario.ClockBound{}.Including(&sc).DriftPPM > 0 }
 
-// OnlyDrifts reports whether the scenario has no fault of a machine other than drift, no aimed fault, no cut, and no
-// random loss or delay of requests. Unlike IsFaultless, it ignores the replies and the network's rules.
-func (o *Outcome) OnlyDrifts() bool {
+// IsFaultless reports whether no fault strikes a machine or a message. Clocks may drift, and may be set wrong.
+func (o *Outcome) IsFaultless() bool {
 	sc := &o.Scenario
-	return len(sc.Aimed)+len(sc.Network.Cuts)+sc.Network.Request.LossPPM+sc.Network.Request.SlowPPM == 0 &&
+	return len(sc.Aimed)+len(sc.Network.Cuts) == 0 && !o.DisturbsMessages() &&
 		!slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return f.Kind != fault.Rate })
 }
 
+// DisturbsMessages reports whether the network loses or holds back single messages, at random or by a rule.
+func (o *Outcome) DisturbsMessages() bool {
+	n := &o.Scenario.Network
+	return len(n.Rules)+n.Request.LossPPM+n.Request.SlowPPM+n.Reply.LossPPM+n.Reply.SlowPPM > 0
+}
+
 // HasOnlyAimedFaults reports whether the scenario has no timed fault, no cut and no drift, so that advice about aimed
-// faults fits the cause of its failure.
+// faults fits the cause of its failure. It ignores [Outcome.DisturbsMessages], because a space with Loss has that in every run.
 func (o *Outcome) HasOnlyAimedFaults() bool {
 	return len(o.Scenario.Faults) == 0 && len(o.Scenario.Network.Cuts) == 0 && !o.Drifts()
 }
@@ -150,12 +154,6 @@ func (o *Outcome) StaleInputs() string { return o.Notes.Inputs.Stale() }
 
 // UndrawnInputs names a pinned input that the run has not drawn, or returns "".
 func (o *Outcome) UndrawnInputs() string { return o.Notes.Inputs.Undrawn(o.Scenario.Inputs) }
-
-// IsFaultless reports whether no fault strikes a machine or a message. Clocks may drift, and may be set wrong.
-func (o *Outcome) IsFaultless() bool {
-	n := &o.Scenario.Network
-	return o.OnlyDrifts() && len(n.Rules)+n.Reply.LossPPM+n.Reply.SlowPPM == 0
-}
 
 // Shown returns the verdict for a trace or a picture. Unless a violation has failed the run, it has the tolerated ones
 // too, so that nothing says that no invariant was violated.

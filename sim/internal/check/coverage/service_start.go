@@ -54,7 +54,7 @@ func onlyDials(sum *reach, host string) bool {
 // that has no faults. But if the space sets a Skew or a Latency, even its mildest run has wrong clocks or slow messages.
 // That run then passes, and this note lets the test report the exit all the same.
 func (e *Evidence) NoteCalmExit(o *outcome.Outcome) {
-	if x := o.Notes.Exit; x != nil && !o.Failed() && o.OnlyDrifts() {
+	if x := o.Notes.Exit; x != nil && !o.Failed() && o.IsFaultless() {
 		name := o.Scenario.Clients[x.Client].Name
 		e.Reach.CalmExit = &Inconclusive{
 			What: name + " " + x.How + " even without faults",

@@ -51,7 +51,7 @@ func (b *budget) allows(part phase) bool {
 // fault and no other. Only then may advice blame something just because the run has it. Otherwise a takeover of the
 // lock at 3m22s could be blamed for a batch that was written twice at 41s.
 func (b *budget) isSmall(o *outcome.Outcome) bool {
-	return !b.timedOut[shrinking] || o.HasOnlyAimedFaults() && len(o.Scenario.Aimed) == 1
+	return !b.timedOut[shrinking] || o.HasOnlyAimedFaults() && !o.DisturbsMessages() && len(o.Scenario.Aimed) == 1
 }
 
 // limit returns a Try that gives nil once there is no time for another run.

@@ -24,7 +24,7 @@ func lateAssertions(o *outcome.Outcome) (w coverage.Warnings) {
 func uncheckedLeases(o *outcome.Outcome) (w coverage.Warnings) {
 	u := o.Verdict.Unchecked()
 	if u.UnseenKey != "" {
-		mayBeRight := !o.OnlyDrifts() || len(event.RolesOf(o.History).Redis) == 0 // a fault has taken the key, or the lock is elsewhere
+		mayBeRight := !o.IsFaultless() || len(event.RolesOf(o.History).Redis) == 0 // a fault has taken the key, or the lock is elsewhere
 		w = append(w, coverage.Warning{Name: rules.UnseenKey, Text: advice.UnseenKey(u.UnseenKey), ByChance: mayBeRight})
 	}
 	w.AddIf(u.OverstatedKey != "", rules.OverstatedDeadline, "In one run, p.Holds stated a deadline for %q that lay %v beyond the "+
