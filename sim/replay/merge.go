@@ -133,7 +133,7 @@ func mergeSweep(cmd *cobra.Command, files []string, f resultFlags) error {
 	if gaps != "" {
 		return incomplete(cmd, gaps)
 	}
-	return statusOf(record.Plan.AskedFor(g.Cells))
+	return statusOf(record.Plan, g)
 }
 
 // incomplete names the shards that a merge lacks.

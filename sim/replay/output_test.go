@@ -44,7 +44,7 @@ func TestNoCommandReplacesAFileOfTheUser(t *testing.T) {
 
 func TestCommandsReplaceTheirOwnOutputOnly(t *testing.T) {
 	t.Chdir(t.TempDir())
-	for _, line := range []string{tinySweep, "tune --factor 0.01 --runs 1", tinySweep} {
+	for _, line := range []string{tinySweep, "tune --factor 0.01 --drift 100ppm --runs 1", tinySweep} {
 		expect(t, line+" --out report", 0)
 	}
 	expect(t, "run chrony-slew --html report/index.html", 2, "is not the page of a run")

@@ -152,7 +152,7 @@ func TestJSON(t *testing.T) {
 		{"search --seeds 4 --records r.jsonl", "promise text causes scenario space seed argv"},
 		{"merge r.jsonl", "record build finished plan result"},
 		{"tune --list", "clock about factor"},
-		{"tune --runs 2", "factor needed usable cells"},
+		{"tune --drift 100ppm --runs 2", "factor needed usable cells"},
 		{"tune --sweep nodes --runs 2", "command axes fixed complete notes cells"},
 	} {
 		_, out, errs := replay(c.line + " --json")

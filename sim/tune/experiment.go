@@ -67,6 +67,7 @@ func (e Experiment) Run(ctx context.Context) (*grid.Grid, error) {
 	s.AssumeOscillators()
 	if s.Axis(sweep.Drift).Values == nil {
 		s.SetClocks(advice.Question{Error: advice.DefaultError})
+		s.LacksClocks = true
 	}
 	if e.Workload != nil && s.Axis(sweep.Clients).Values == nil {
 		s.Axes = append(s.Axes, Clients(2).axis())

@@ -80,7 +80,7 @@ func TestExperimentAdvisesGoNames(t *testing.T) {
 		"add tune.Blackouts":     {tune.Drifts(100 * clock.PPM)},
 		"tune.Timeouts":          {tune.Timeouts(20*ms, 1000*ms), tune.Latencies(50 * ms)},
 		"tune.Question.Settings": {tune.Steps(time.Minute)},
-		"leaves half":            {tune.TTLs(100 * ms)},
+		"with tune.Drifts":       {tune.TTLs(100 * ms)},
 	} {
 		text := strings.Join(strings.Fields(mustRun(t, tune.Experiment{Runs: 1}, axes...).String()), " ")
 		if !strings.Contains(text, want) || anyFlag.MatchString(text) {

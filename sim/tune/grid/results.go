@@ -90,7 +90,11 @@ func (g *Grid) withResults(safety []Conclusion) []Conclusion {
 	for i := range results {
 		results[i].Text += prose.If(variesFactor, " These results are for a drift factor of "+factor.Text+".")
 	}
-	results[len(results)-1].Text += prose.If(hasUnsafe, " The results leave out the unsafe cells.")
+	leftOut := "the unsafe cells"
+	if g.LacksClocks {
+		leftOut = "the cells that fail with the assumed clocks"
+	}
+	results[len(results)-1].Text += prose.If(hasUnsafe, " The results leave out "+leftOut+".")
 	if hasUnsafe || variesFactor && !g.AddedFactor {
 		return append(safety, results...)
 	}
