@@ -55,7 +55,8 @@ func (o *Outcome) DisturbsMessages() bool {
 }
 
 // HasOnlyAimedFaults reports whether the scenario has no timed fault, no cut and no drift, so that advice about aimed
-// faults fits the cause of its failure. It ignores [Outcome.DisturbsMessages], because a space with Loss has that in every run.
+// faults fits the cause of its failure. It ignores [Outcome.DisturbsMessages], because a space with Loss has that in
+// every run.
 func (o *Outcome) HasOnlyAimedFaults() bool {
 	return len(o.Scenario.Faults) == 0 && len(o.Scenario.Network.Cuts) == 0 && !o.Drifts()
 }
