@@ -131,3 +131,20 @@ func TestFactorWithExponent(t *testing.T) {
 		t.Errorf("the factor is %q, want 0.000002", sc.Lock.Factor)
 	}
 }
+
+func TestDeletedSetterRulesOutASavedFailure(t *testing.T) {
+	fixed := Drift(clock.Percent).TTL(10 * time.Second).ForWorkload()
+	for name, failing := range map[string]Space{"factor": fixed.Factor("0.001"), "buffer": fixed.Buffer(0)} {
+		saved := Draw(failing, calmest{})
+		if !fixed.stillHas(saved, Draw(fixed, calmest{})) {
+			t.Errorf("%s: the file of an earlier release is ruled out, although it doesn't say what the test had set", name)
+		}
+		saved.SavedWith = scenario.SavedWith{Factor: saved.Lock.Factor, Buffer: saved.Lock.Buffer}
+		if !failing.stillHas(saved, Draw(failing, calmest{})) {
+			t.Errorf("%s: the unchanged space rules out its file", name)
+		}
+		if fixed.stillHas(saved, Draw(fixed, calmest{})) {
+			t.Errorf("%s: the space has the default now, but keeps the file", name)
+		}
+	}
+}
