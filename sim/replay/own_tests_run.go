@@ -100,7 +100,7 @@ func (t *ownTest) ask(cmd *cobra.Command, v view, task exchange.Task) (a answer,
 	}
 	flags = append(flags, "-rapid.failfile="+cmp.Or(t.savedFile(), copied))
 	if v.html != "" {
-		flags = append(flags, "-"+cmdline.PictureFlag+"="+pageFile)
+		flags = append(flags, "-"+cmdline.HTMLFlag+"="+pageFile)
 	}
 
 	ctx, stop := untilInterrupted(cmd.Context())

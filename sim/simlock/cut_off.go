@@ -33,7 +33,7 @@ func (o overrun) String() string {
 		head, o.length.Round(time.Millisecond))
 }
 
-// refutes reports whether the figure of a margin would mislead: the overlap is longer, or no allowance can cure it.
+// refutes reports whether the figure of a margin would mislead: the overlap is longer, or no allowance can fix it.
 func (o overrun) refutes(m grid.Margin, ttl time.Duration) bool {
 	if o.length == 0 {
 		return false
@@ -91,7 +91,7 @@ func (s *suite) overrun(t *testing.T) overrun {
 	return *s.knownOverrun
 }
 
-// leaseAdvice returns the config.Suite.LeaseCure of a property.
+// leaseAdvice returns the config.Suite.LeaseAdvice of a property.
 func (s *suite) leaseAdvice(t *testing.T, p Property) string {
 	measuresMargins := p == Margin || p == LossNoticed || p == Exclusion
 	onlyTrustsTTL := p == Exclusion && s.NoticesWithin > 0

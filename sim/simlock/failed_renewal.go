@@ -31,14 +31,14 @@ func failedRenewal(t *testing.T, l Lock) ([]experiment, error) {
 		c.compete(oneTTL+held, when)
 	}
 	e := l.scripted(script{length: held + 2*oneTTL, roles: []role{owner, rival, patientRival(oneTTL+oneTTL/4, held, when)}})
-	calm := l.try(t, e, 0)
-	if len(calm.Lacking) > 0 { // the search reports that
+	faultFree := l.try(t, e, 0)
+	if len(faultFree.Lacking) > 0 { // the search reports that
 		return []experiment{e}, nil
 	}
-	if calm.Failed() {
+	if faultFree.Failed() {
 		return nil, errors.New("the lease does not last even without a fault")
 	}
-	renewals := l.renewalsIn(calm.History, oneTTL+held)
+	renewals := l.renewalsIn(faultFree.History, oneTTL+held)
 	if len(renewals) < 2 {
 		return nil, errors.New("the holder has made no renewals: the adapter needs AutoRenews or Lease.Renew")
 	}

@@ -65,8 +65,8 @@ func leakRoles(goesOn func(began percent) bool) []role {
 // task looks the same until it is full. Each trial is made once, and only if a suspect has got that far.
 func (l Lock) judgeOfPiles(t *testing.T) func(goStatement uintptr) bool {
 	const growth = 3
-	trial := func(rounds percent, calm time.Duration) func() census {
-		return sync.OnceValue(func() census { return l.takeCensus(t, rounds, calm) })
+	trial := func(rounds percent, recoveryPeriod time.Duration) func() census {
+		return sync.OnceValue(func() census { return l.takeCensus(t, rounds, recoveryPeriod) })
 	}
 	trials := []func() census{trial(12, time.Duration(judge.LongestRecovery)), trial(64, l.TTL), trial(96, l.TTL)}
 	return func(goStatement uintptr) bool {
@@ -89,7 +89,7 @@ func (l Lock) judgeOfPiles(t *testing.T) func(goStatement uintptr) bool {
 type census map[uintptr]int
 
 // takeCensus plays some rounds, in half of which c1 loses its lease. It returns nil if the run does not get to its end.
-func (l Lock) takeCensus(t *testing.T, rounds percent, calm time.Duration) census {
+func (l Lock) takeCensus(t *testing.T, rounds percent, recoveryPeriod time.Duration) census {
 	l.TTL = min(l.TTL, time.Hour) // or the rounds would not fit into a scenario
 	var faults []scenario.Fault
 	for round := percent(0); round < rounds; round += 2 {
@@ -98,7 +98,7 @@ func (l Lock) takeCensus(t *testing.T, rounds percent, calm time.Duration) censu
 	end := rounds * leakRound
 	roles := leakRoles(func(began percent) bool { return began < end })
 	e := l.scripted(script{length: end + oneTTL, faults: faults, roles: roles})
-	e.space = e.space.Recovery(calm)
+	e.space = e.space.Recovery(recoveryPeriod)
 	e.isEndless = func(uintptr) bool { return false } // the run lists the suspects, and does not fail by them
 	o := l.try(t, e, 0)
 	if o.Notes.Programs == nil {

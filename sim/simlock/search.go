@@ -64,7 +64,7 @@ func (s *suite) search(t *testing.T, d definition, row *Row) {
 func (p *propertySearch) check(e experiment, excused excuses, record func(config.Result, excuses)) {
 	property := p.row.Property
 	part := config.Suite{
-		IsSet: true, IsNews: p.isNews, LeaseCure: p.leaseAdvice(p.t, property),
+		IsSet: true, IsNews: p.isNews, LeaseAdvice: p.leaseAdvice(p.t, property),
 		Scenarios: e.scenarios, Draw: e.draw,
 		OnResult: func(r config.Result) { record(r, excused) },
 	}

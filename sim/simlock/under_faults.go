@@ -149,9 +149,9 @@ func (c *client) useUntilRecovered(state *recovery) {
 
 // awaitRecoveryPeriod waits until the faults are over, and reports whether the program goes on.
 func (c *client) awaitRecoveryPeriod() bool {
-	calm := time.Duration(rules.CalmFrom(c.p.Scenario()))
-	for c.isRunning() && c.p.TrueTime() <= calm {
-		c.sleepFor(calm - c.p.TrueTime() + c.lock.duration(promptly))
+	begins := time.Duration(rules.RecoveryFrom(c.p.Scenario()))
+	for c.isRunning() && c.p.TrueTime() <= begins {
+		c.sleepFor(begins - c.p.TrueTime() + c.lock.duration(promptly))
 	}
 	return c.isRunning()
 }

@@ -54,7 +54,7 @@ func TestExportsRepeatTheirRun(t *testing.T) {
 		if o.Kind != outcome.Violated {
 			t.Fatalf("%s: the run has no violation: %v", kind.Name, o.Err)
 		}
-		if len(o.History.Strikes) > 0 {
+		if len(o.History.Injections) > 0 {
 			struck = append(struck, kind.Name)
 		}
 		for name, exported := range exportsOf(t, o) {

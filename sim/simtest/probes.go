@@ -13,8 +13,8 @@ import (
 // probeGap is the least time before a probe. An HTTP client notices in it that its idle connections are gone.
 const probeGap = 10 * time.Millisecond
 
-// probe calls each action in rounds over the second half of the calm time, if the scenario asks for that. Machines take turns
-// within a round. Each call gets a new connection, or a user would stay with a replica that works.
+// probe calls each action in rounds over the second half of the recovery period, if the scenario asks for that. Machines
+// take turns within a round. Each call gets a new connection, or a user would stay with a replica that works.
 func probe(p *sim.Process, names []string, actions map[string]func()) {
 	sc := p.Scenario()
 	program, onMachine := scheduler.CurrentProcess().(world.Program)

@@ -203,7 +203,7 @@ func TestShrinkingStaysInside(t *testing.T) {
 				return
 			}
 			forgets := slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Persistence != o.Scenario.Nodes[0].Persistence })
-			late := slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return int64(f.At+f.For) > rules.CalmFrom(&sc) })
+			late := slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool { return int64(f.At+f.For) > rules.RecoveryFrom(&sc) })
 			if len(sc.Clients) < 3 || len(sc.Nodes) < 2 || forgets || late || sc.Service.Recovery != seconds(7) ||
 				sc.Until != o.Scenario.Until ||
 				sc.Grace != seconds(3) || sc.Network.Request.Delay != o.Scenario.Network.Request.Delay {

@@ -148,7 +148,7 @@ func clientNumber(p *sim.Process) int {
 func awaitStep(p *sim.Process, step *inputs.Step) bool {
 	now := clock.Duration(p.TrueTime())
 	scheduler.Aside(func() { step.Schedule(now) })
-	return p.Sleep(time.Duration(step.After)) == nil && int64(p.TrueTime()) < rules.CalmFrom(p.Scenario())
+	return p.Sleep(time.Duration(step.After)) == nil && int64(p.TrueTime()) < rules.RecoveryFrom(p.Scenario())
 }
 
 // checkInvariant runs the action without a name, if there is one. After is the step before it, or nil.

@@ -80,7 +80,7 @@ func TestUsersMeetFaultsOnlyInTheirRequests(t *testing.T) {
 			}
 			if visit("http://shop:8080") == "" {
 				p.Reached("a request fails")
-			} else if int64(p.TrueTime()) > rules.CalmFrom(sc) {
+			} else if int64(p.TrueTime()) > rules.RecoveryFrom(sc) {
 				isBack = true
 			}
 		}

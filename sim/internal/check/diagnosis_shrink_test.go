@@ -88,7 +88,7 @@ func TestLaterFaultIsNoCauseWithoutTime(t *testing.T) {
 	}
 }
 
-// Code with several TTLs may not use that of a calm scenario. That ends only the search of a property, whose scenarios
+// Code with several TTLs may not use that of a fault-free scenario. That ends only the search of a property, whose scenarios
 // are not fitted to the code.
 func TestSearchForCalmRunGoesOnAfterAnUnusedTTL(t *testing.T) {
 	t.Parallel()

@@ -74,7 +74,7 @@ func TestKnownSpinIsNotCountedOutAgain(t *testing.T) {
 		}
 	})), space.Space(sim.Service()), search.Config{})
 
-	if o := s.Calm(); o.Failed() || polls == 0 || polls > 100_000 {
+	if o := s.FaultFree(); o.Failed() || polls == 0 || polls > 100_000 {
 		t.Errorf("%d polls, and the failure %v", polls, o.Kind)
 	}
 }

@@ -48,7 +48,7 @@ func TestFifthNameIsMeasured(t *testing.T) {
 	if o := searchtest.AimWhile(s, s.OwesMargin); o != nil {
 		t.Fatal(report.Of(o, "here", nil))
 	}
-	for _, e := range s.Coverage.Ledger.Where(func(e *searchplan.Entry) bool { return e.Margin != nil }) {
+	for _, e := range s.Coverage.Plan.Where(func(e *searchplan.Entry) bool { return e.Margin != nil }) {
 		if isThin := e.Margin.Is < second/2; isThin != (e.Margin.Work == "job-5") {
 			t.Errorf("the margin of %q is %v", e.Margin.Work, e.Margin.Is)
 		}
@@ -66,9 +66,9 @@ func TestVariantsBeyondTheCapAreCounted(t *testing.T) {
 	}))
 	s.Coverage.MinMargin = new(second / 2)
 	c := &s.Coverage
-	withMargin := c.Ledger.Where(func(e *searchplan.Entry) bool { return e.Margin != nil && e.Renewal == "" })
+	withMargin := c.Plan.Where(func(e *searchplan.Entry) bool { return e.Margin != nil && e.Renewal == "" })
 	hasLast := slices.ContainsFunc(withMargin, func(e *searchplan.Entry) bool { return e.Name == fmt.Sprint("job-", count) })
-	if counted := c.Ledger.CountedVariants(); counted != 3 || len(withMargin) != count-3 || !hasLast {
+	if counted := c.Plan.CountedVariants(); counted != 3 || len(withMargin) != count-3 || !hasLast {
 		t.Errorf("%d are measured and %d counted; the one with another TTL is measured: %v", len(withMargin), counted, hasLast)
 	}
 	if err := c.MarginError(); err != nil || len(c.Warnings()) > 0 {
@@ -108,8 +108,8 @@ func TestVariantThatShowsNothingStaysInLedger(t *testing.T) {
 			}
 		})
 	}))
-	if c := &s.Coverage; c.Ledger.CountedVariants() != 1 || len(c.Ledger.Unmeasured()) > 0 {
-		t.Errorf("%d are counted, and %d unmeasured", c.Ledger.CountedVariants(), len(c.Ledger.Unmeasured()))
+	if c := &s.Coverage; c.Plan.CountedVariants() != 1 || len(c.Plan.Unmeasured()) > 0 {
+		t.Errorf("%d are counted, and %d unmeasured", c.Plan.CountedVariants(), len(c.Plan.Unmeasured()))
 	}
 }
 

@@ -143,7 +143,7 @@ func TestUsersWaitForTheStart(t *testing.T) {
 	isCapped := func(e *searchplan.Entry) bool {
 		return e.Reason == searchplan.Capped && !strings.HasPrefix(e.Name, "EXISTS")
 	}
-	if capped := s.Coverage.Ledger.Where(isCapped); len(capped) > 0 {
+	if capped := s.Coverage.Plan.Where(isCapped); len(capped) > 0 {
 		t.Errorf("the start has crowded out %s", capped[0].Name)
 	}
 	clear(waits)

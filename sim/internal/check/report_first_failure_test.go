@@ -41,7 +41,7 @@ func TestSlowIsNotNever(t *testing.T) {
 	}
 }
 
-// brief spares a check that fails the runs with a longer calm time.
+// brief spares a check that fails the runs with a longer recovery period.
 var brief = sim.Service().Recovery(time.Minute)
 
 // keeps writes a key once, and expects to find it at the end.

@@ -134,7 +134,7 @@ func TestAimedStepsTakeNoRandomScenarios(t *testing.T) {
 			for i := 0; p.Sleep(100*time.Millisecond<<(i%4)) == nil; i++ {
 			}
 		})
-		for found, err := range s.Failures(t.Context(), search.NewBudget(search.Wish{IsFull: true})) {
+		for found, err := range s.Failures(t.Context(), search.NewBudget(search.BudgetOptions{IsFull: true})) {
 			t.Fatalf("the search has failed %s: %v", found.Where, err)
 		}
 		return s.Coverage.Aimed, s.Coverage.Runs

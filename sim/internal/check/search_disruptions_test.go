@@ -71,7 +71,7 @@ func writesBehind(flushesAtShutdown bool) sim.Workload {
 				return http.StatusAccepted, ""
 			}
 		})(p)
-		if isDeploy := int64(p.TrueTime()) < rules.CalmFrom(p.Scenario()); isDeploy && !flushesAtShutdown && waiting[p.Name()] > 0 {
+		if isDeploy := int64(p.TrueTime()) < rules.RecoveryFrom(p.Scenario()); isDeploy && !flushesAtShutdown && waiting[p.Name()] > 0 {
 			p.Fatalf("accepted orders are lost")
 		}
 	}

@@ -70,7 +70,7 @@ func TestFailoverIsAimedAtEachWrite(t *testing.T) {
 			t.Fatal(report.Of(o, "here", nil))
 		}
 		var names []string
-		for _, e := range s.Coverage.Ledger.Where(func(e *searchplan.Entry) bool { return e.Fault == fault.FailoverAfter && e.Struck > 0 }) {
+		for _, e := range s.Coverage.Plan.Where(func(e *searchplan.Entry) bool { return e.Fault == fault.FailoverAfter && e.Injected > 0 }) {
 			names = append(names, strings.Fields(e.Name)[0])
 		}
 		slices.Sort(names)

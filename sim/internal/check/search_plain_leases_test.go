@@ -56,11 +56,11 @@ func TestTTLOfAScriptIsLearned(t *testing.T) {
 				won, _ := rdb.Eval(ctx, script+" return 1", []string{"lock"}, owner).Bool()
 				return won
 			}
-			if ttl := newSearch(t, sim.Service(), worksOnce(take, 58*time.Second)).Calm().Scenario.Lock.TTL; ttl != minute {
+			if ttl := newSearch(t, sim.Service(), worksOnce(take, 58*time.Second)).FaultFree().Scenario.Lock.TTL; ttl != minute {
 				t.Errorf("the scenarios are for a TTL of %v", ttl)
 			}
 			unmarked := func(p *sim.Process) { take(p.Context(), simredis.Client(p, "A"), p.Name()) }
-			if ttl := newSearch(t, sim.Service(), unmarked).Calm().Scenario.Lock.TTL; ttl != 10*second {
+			if ttl := newSearch(t, sim.Service(), unmarked).FaultFree().Scenario.Lock.TTL; ttl != 10*second {
 				t.Errorf("without marked work, the scenarios are for a TTL of %v", ttl)
 			}
 		})
@@ -76,7 +76,7 @@ func TestScriptLeaseBesideACache(t *testing.T) {
 		won, _ := rdb.Eval(ctx, script, []string{"lock"}, owner).Bool()
 		return won
 	}
-	if ttl := newSearch(t, sim.Service(), worksOnce(take, 4*time.Second)).Calm().Scenario.Lock.TTL; ttl != 5*second {
+	if ttl := newSearch(t, sim.Service(), worksOnce(take, 4*time.Second)).FaultFree().Scenario.Lock.TTL; ttl != 5*second {
 		t.Errorf("the first scenario is for a TTL of %v", ttl)
 	}
 }

@@ -25,13 +25,13 @@ type wholeSearch struct {
 }
 
 func (w *wholeSearch) noteDraw(string) {
-	if done, all := w.Coverage.Ledger.Progress(); done < all {
+	if done, all := w.Coverage.Plan.Progress(); done < all {
 		w.early++
 	}
 }
 
 // run makes the search, and fails t if that ends with an error.
-func (w *wholeSearch) run(t *testing.T, wish search.Wish) {
+func (w *wholeSearch) run(t *testing.T, wish search.BudgetOptions) {
 	t.Helper()
 	for found, err := range w.Failures(t.Context(), search.NewBudget(wish)) {
 		if err != nil {
@@ -47,7 +47,7 @@ func searchWhole(t *testing.T, work sim.Workload, shard job.Shard, isShort bool,
 	w := &wholeSearch{ran: map[string]bool{}}
 	j := watched(newJudge(t, work, options...), func(sc sim.Scenario) { w.ran[string(sc.AppendJSON(nil))] = true })
 	w.Search = search.New(j, space.Space(sim.Service()), search.Config{Shard: shard, Seed: 1, OnDraw: w.noteDraw})
-	w.run(t, search.Wish{Count: 24, HasCount: true, IsShort: isShort})
+	w.run(t, search.BudgetOptions{Count: 24, HasCount: true, IsShort: isShort})
 	return w
 }
 
@@ -91,7 +91,7 @@ func TestEasyBugComesBeforeTheMargins(t *testing.T) {
 	if early.foundIn != fmt.Sprint("in scenario ", early.early) {
 		t.Errorf("the bug was found %q, after %d early scenarios", early.foundIn, early.early)
 	}
-	if early.Coverage.Ledger.Least(searchplan.Measured) != nil || late.early > 0 {
+	if early.Coverage.Plan.Least(searchplan.Measured) != nil || late.early > 0 {
 		t.Errorf("the margin came first, or %d scenarios came before a demanded one", late.early)
 	}
 }

@@ -63,7 +63,7 @@ var setters = []setter{
 	{"Pauses", "pause", func(sp sim.Space) sim.Space { return sp.Pauses(2*time.Second, 12*time.Second) },
 		none(func(f scenario.Fault) bool { return f.Kind == fault.Pause && (f.For < 2*second || f.For > 12*second) })},
 	{"Length", "length", func(sp sim.Space) sim.Space { return sp.Length(40 * time.Second) },
-		func(sc *scenario.Scenario) bool { return rules.CalmFrom(sc) == int64(40*second) }},
+		func(sc *scenario.Scenario) bool { return rules.RecoveryFrom(sc) == int64(40*second) }},
 	{"Latency", "latency", func(sp sim.Space) sim.Space { return sp.Latency(time.Millisecond, 3*time.Millisecond) },
 		func(sc *scenario.Scenario) bool { return time.Duration(sc.Network.Reply.Delay.Min) == time.Millisecond }},
 	{"Skew", "skew", func(sp sim.Space) sim.Space { return sp.Skew(300 * time.Millisecond) },
@@ -74,15 +74,15 @@ var setters = []setter{
 		func(sc *scenario.Scenario) bool { return len(sc.Clients)-len(sc.Hosts()) == 2 }},
 }
 
-// endsInTime is what every space of a service promises: no fault reaches into the calm time.
+// endsInTime is what every space of a service promises: no fault reaches into the recovery period.
 func endsInTime(sc *scenario.Scenario) bool {
 	for _, cut := range sc.Network.Cuts {
-		if cut.For == 0 || int64(cut.At+cut.For) > rules.CalmFrom(sc) {
+		if cut.For == 0 || int64(cut.At+cut.For) > rules.RecoveryFrom(sc) {
 			return false
 		}
 	}
 	return !slices.ContainsFunc(sc.Faults, func(f scenario.Fault) bool {
-		return f.Kind != fault.Rate && int64(f.At+f.For) > rules.CalmFrom(sc)
+		return f.Kind != fault.Rate && int64(f.At+f.For) > rules.RecoveryFrom(sc)
 	})
 }
 

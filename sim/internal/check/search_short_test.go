@@ -32,11 +32,11 @@ func loopingWorker(p *sim.Process) {
 func searchShortly(t *testing.T, shard job.Shard, options ...sim.Option) *search.Search {
 	config := search.Config{Shard: shard, Seed: 1, IsShort: true}
 	w := &wholeSearch{Search: search.New(newJudge(t, loopingWorker, options...), space.Space(sim.Service()), config)}
-	w.run(t, search.Wish{IsFull: true, IsShort: true})
+	w.run(t, search.BudgetOptions{IsFull: true, IsShort: true})
 	if w.foundIn != "" {
 		t.Fatal("a failure", w.foundIn)
 	}
-	if len(w.Coverage.Ledger.Where(func(e *searchplan.Entry) bool { return e.Reason == searchplan.BeyondSize })) == 0 {
+	if len(w.Coverage.Plan.Where(func(e *searchplan.Entry) bool { return e.Reason == searchplan.BeyondSize })) == 0 {
 		t.Fatalf("the search has not reached its size:\n%s", summary(w.Search))
 	}
 	return w.Search
@@ -48,7 +48,7 @@ func TestShortSearchMeasuresTheMargin(t *testing.T) {
 		isMeasured := false
 		for _, shard := range shards {
 			s := searchShortly(t, shard)
-			isMeasured = isMeasured || s.Coverage.Ledger.Least(searchplan.Measured) != nil
+			isMeasured = isMeasured || s.Coverage.Plan.Least(searchplan.Measured) != nil
 			for _, w := range s.Coverage.Warnings() {
 				if w.Fails() {
 					t.Errorf("shard %v would fail: %s", shard, w.Text)
@@ -64,7 +64,7 @@ func TestShortSearchMeasuresTheMargin(t *testing.T) {
 func TestShortSearchOfASuiteLeavesTheMargin(t *testing.T) {
 	thorough(t)
 	s := searchShortly(t, job.Whole, world.WithRules(func(c *config.Config) { c.Suite.IsSet = true }))
-	if s.Coverage.Ledger.Least(searchplan.Measured) != nil {
+	if s.Coverage.Plan.Least(searchplan.Measured) != nil {
 		t.Errorf("each property of a suite would measure the margin again:\n%s", summary(s))
 	}
 }
@@ -74,8 +74,8 @@ func TestShortSearchGoesOnForWhatItHasNotSeen(t *testing.T) {
 	const shards = 10
 	j := newJudge(t, loopingWorker, simtest.Sometimes("a rare event"))
 	w := &wholeSearch{Search: search.New(j, space.Space(sim.Service()), search.Config{Shard: job.Shard{Index: 1, Of: shards}, IsShort: true})}
-	w.run(t, search.Wish{IsFull: true, IsShort: true})
-	left := w.Coverage.Ledger.Where(func(e *searchplan.Entry) bool { return e.Reason == searchplan.BeyondSize })
+	w.run(t, search.BudgetOptions{IsFull: true, IsShort: true})
+	left := w.Coverage.Plan.Where(func(e *searchplan.Entry) bool { return e.Reason == searchplan.BeyondSize })
 	if len(left) > 0 || w.Coverage.Runs < 100/shards {
 		t.Errorf("the search has left out %d faults, and ended after %d random scenarios", len(left), w.Coverage.Runs)
 	}

@@ -178,7 +178,7 @@ func TestRerunOfAPropertyFindsSplitBrain(t *testing.T) {
 			if passed.Failed() {
 				t.Fatalf("a run without faults has failed: %v", passed.Verdict.Err())
 			}
-			hasFailed = search.WithLapse(j, space.Space(sp), passed) != nil
+			hasFailed = search.ChallengePromises(j, space.Space(sp), passed) != nil
 		}
 		if hasFailed != isBuggy {
 			t.Errorf("with the bug: %v; a rerun has failed: %v", isBuggy, hasFailed)

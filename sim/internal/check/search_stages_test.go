@@ -81,7 +81,7 @@ func handsBatchToDrainingPeer(isBuggy bool) sim.Workload {
 			}
 		}})
 		<-p.Context().Done()
-		if int64(p.TrueTime()) >= rules.CalmFrom(p.Scenario()) { // the run is over
+		if int64(p.TrueTime()) >= rules.RecoveryFrom(p.Scenario()) { // the run is over
 			return
 		}
 		draining.Add(1)

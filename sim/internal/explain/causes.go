@@ -56,7 +56,7 @@ func tookKeys(sc scenario.Scenario, v verdict.Verdict) (took []scenario.Fault) {
 	if lease == nil {
 		return nil
 	}
-	for _, b := range v.Blocks {
+	for _, b := range v.KeyLifetimes {
 		if b.Ends != verdict.Forgotten || b.Owner != lease.Owner || b.To != lease.ExclusionEnds {
 			continue
 		}
@@ -144,8 +144,8 @@ func (x *experiment) causes(sc scenario.Scenario) []change {
 	}
 	fixed := slices.DeleteFunc(slices.Clone(needed), func(d change) bool { return x.inside(d.make.on(sc)) })
 	free := slices.DeleteFunc(slices.Clone(needed), func(d change) bool { return has(fixed, d) })
-	if calm := without(sc, free); len(free) > 0 && x.run(calm).failed {
-		sc, needed = calm, x.untilFailure(deviations(calm)) // they only decide when the code fails
+	if faultFree := without(sc, free); len(free) > 0 && x.run(faultFree).failed {
+		sc, needed = faultFree, x.untilFailure(deviations(faultFree)) // they only decide when the code fails
 	}
 	spare := x.spare(sc, slices.DeleteFunc(slices.Clone(needed), func(d change) bool { return d.isUsual() || !has(fixed, d) }))
 	return slices.DeleteFunc(needed, func(d change) bool {

@@ -44,12 +44,12 @@ func uncoveredClocks(sc scenario.Scenario, h *history.History, v verdict.Verdict
 		if l.Inferred() || l.IsPromised() || needed <= has.Factor {
 			continue
 		}
-		cure := "They need a factor of " + decimal(arith.RoundUp(needed, 2), billion) + "."
+		advice := "They need a factor of " + decimal(arith.RoundUp(needed, 2), billion) + "."
 		if needed > largestFactor {
-			cure = "No factor is enough for them."
+			advice = "No factor is enough for them."
 		}
 		return fmt.Sprintf("this one run passes, but a drift factor of %s does not cover the clocks with which the failure "+
-			"was found (clock_bound): %s. %s", decimal(has.Factor, billion), describeBound(sc.ClockBound, ttl), cure)
+			"was found (clock_bound): %s. %s", decimal(has.Factor, billion), describeBound(sc.ClockBound, ttl), advice)
 	}
 	return ""
 }

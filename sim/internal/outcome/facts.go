@@ -41,7 +41,7 @@ func (o *Outcome) Drifts() bool { return Drifts(o.Scenario) }
 // Drifts reports whether a clock runs fast or slow in a scenario.
 func Drifts(sc scenario.Scenario) bool { return scenario.ClockBound{}.Including(&sc).DriftPPM > 0 }
 
-// IsFaultless reports whether no fault strikes a machine or a message. Clocks may drift, and may be set wrong.
+// IsFaultless reports whether no fault hits a machine or a message. Clocks may drift, and may be set wrong.
 func (o *Outcome) IsFaultless() bool {
 	sc := &o.Scenario
 	return len(sc.Aimed)+len(sc.Network.Cuts) == 0 && !o.DisturbsMessages() &&
@@ -128,10 +128,10 @@ func (o *Outcome) LastLines(client string) (lines []string) {
 	return lines[max(0, len(lines)-shown):]
 }
 
-// Located returns the scenario of a run, in which each aimed fault names the call and the line that it has struck.
+// Located returns the scenario of a run, in which each aimed fault names the call and the line that it has hit.
 func (o *Outcome) Located() scenario.Scenario {
 	sc := o.Scenario.Clone()
-	for _, s := range o.History.Strikes {
+	for _, s := range o.History.Injections {
 		sc.Aimed[s.Index].Site = s.Site
 		if sc.Aimed[s.Index].Call == "" && !fault.Aimed(s.Kind).InCode() {
 			sc.Aimed[s.Index].Call, sc.Aimed[s.Index].Key = s.Call, s.Key
@@ -156,7 +156,7 @@ func (o *Outcome) StaleInputs() string { return o.Notes.Inputs.Stale() }
 // UndrawnInputs names a pinned input that the run has not drawn, or returns "".
 func (o *Outcome) UndrawnInputs() string { return o.Notes.Inputs.Undrawn(o.Scenario.Inputs) }
 
-// Shown returns the verdict for a trace or a picture. Unless a violation has failed the run, it has the tolerated ones
+// Shown returns the verdict for a trace or a chart. Unless a violation has failed the run, it has the tolerated ones
 // too, so that nothing says that no invariant was violated.
 func (o *Outcome) Shown() verdict.Verdict {
 	if o.Kind == Violated {

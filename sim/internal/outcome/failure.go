@@ -16,7 +16,8 @@ type Failure struct {
 	Lacking     []string // the commands that the simulated Redis lacks
 	HasDataRace bool     // the race detector has reported one during the run, which fails the testing.T
 
-	// Short is the same failure with the usual calm time, which is faster to shrink. It is nil unless the calm time has grown.
+	// Short is the same failure with the usual recovery period, which is faster to shrink. It is nil unless the recovery
+	// period has grown.
 	Short *Outcome
 }
 
@@ -101,13 +102,13 @@ func (o *Outcome) At() int64 {
 	return o.History.End
 }
 
-// Label returns a few words that are the same in each run of a scenario, as rapid demands.
+// Label returns a few words that are the same in each run of a scenario, as rapid requires.
 func (o *Outcome) Label() string {
 	switch {
 	case o.Violation != nil:
 		return o.Violation.Invariant.String()
 	case o.Panic != nil:
-		return "the code failed at " + place(o.Panic)
+		return "the code failed at " + panicLine(o.Panic)
 	case o.Kind == Found:
 		return string(o.Finding.Name)
 	}

@@ -49,21 +49,21 @@ func (o *Outcome) Answers() (all []Answer) {
 	requests := o.lastRequests()
 	for _, step := range steps {
 		a := Answer{Step: step, Request: requests[step]}
-		switch told := step.Told; {
+		switch result := step.Result; {
 		case step.Ended >= o.Scenario.Until:
 			continue
-		case told.IsDone:
+		case result.IsDone:
 			a.IsGood = true
 		case a.Request != nil: // a test may well tell the model Unknown for 202 or 404
 			a.IsGood = a.Request.Result != history.Unanswered && !strings.HasPrefix(a.Request.Reply, "5")
-		case told.HasFailedDial, told.IsUnknown:
-		case told.IsRefused:
+		case result.HasFailedDial, result.IsUnknown:
+		case result.IsRefused:
 			a.IsGood = true
 		default:
 			continue
 		}
 		hasClientError := a.Request != nil && strings.HasPrefix(a.Request.Reply, "4")
-		a.IsRefusal = a.IsGood && !step.Told.IsDone && (step.Told.IsRefused || hasClientError)
+		a.IsRefusal = a.IsGood && !step.Result.IsDone && (step.Result.IsRefused || hasClientError)
 		all = append(all, a)
 	}
 	return all
@@ -87,7 +87,7 @@ func (o *Outcome) lastRequests() map[*inputs.Step]*history.Call {
 type Health struct {
 	isOfActions bool
 	states      map[string]state
-	Earlier     []string // the families of the work that was done before that time, sorted
+	Earlier     []string // the name patterns of the work that was done before that time, sorted
 }
 
 type state uint8
@@ -171,26 +171,27 @@ func (o *Outcome) healthOfWork(from int64) Health {
 	states := map[string]state{}
 	for _, section := range verdict.Sections(&o.Verdict) {
 		if goesOn := section.TrustEnds >= from && early[section.Key]; goesOn {
-			states[target.Family(section.Key)] = flawless
+			states[target.NamePattern(section.Key)] = flawless
 		}
 	}
-	earlyFamilies := map[string]bool{}
+	earlyPatterns := map[string]bool{}
 	for name := range early {
-		earlyFamilies[target.Family(name)] = true
+		earlyPatterns[target.NamePattern(name)] = true
 	}
 	for name := range late {
-		family := target.Family(name)
-		states[family] = shaky
-		if earlyFamilies[family] {
-			states[family] = flawless
+		pattern := target.NamePattern(name)
+		states[pattern] = shaky
+		if earlyPatterns[pattern] {
+			states[pattern] = flawless
 		}
 	}
-	return Health{states: states, Earlier: slices.Sorted(maps.Keys(earlyFamilies))}
+	return Health{states: states, Earlier: slices.Sorted(maps.Keys(earlyPatterns))}
 }
 
-// WorksInCalm reports whether a family of work begins, or is still in progress, at any time in the recovery period.
-func (o *Outcome) WorksInCalm(work string) bool {
-	return o.healthOfWork(rules.CalmFrom(&o.Scenario)).IsSeen(work)
+// WorksInRecovery reports whether work with a name pattern begins, or is still in progress, at any time in the recovery
+// period.
+func (o *Outcome) WorksInRecovery(work string) bool {
+	return o.healthOfWork(rules.RecoveryFrom(&o.Scenario)).IsSeen(work)
 }
 
 // HasStoppedUnderLock reports whether some work is no longer done in the second half of the recovery period, although its
@@ -204,13 +205,13 @@ func (o *Outcome) HasStoppedUnderLock(work string) bool {
 	for i := range h.All {
 		e := &h.All[i]
 		isMark := e.Kind == history.Entered || e.Kind == history.Used
-		if isMark && target.Family(event.WorkName(h, e)) == work && lastTaken[e.Client] != "" {
+		if isMark && target.NamePattern(event.WorkName(h, e)) == work && lastTaken[e.Client] != "" {
 			isLock[lastTaken[e.Client]] = true
 		}
 		if e.Kind != history.Executed || e.Status != redlock.Done {
 			continue
 		}
-		key := target.Family(h.Text(e.Key))
+		key := target.NamePattern(h.Text(e.Key))
 		if lockop.Acquires(e.Op) {
 			lastTaken[e.Client] = key
 		}

@@ -69,7 +69,7 @@ func (o *Outcome) Signature() string {
 	case hang != nil:
 		return "a hang in " + hang.Function()
 	case o.Violation != nil:
-		return fmt.Sprintf("%v of %q", o.Violation.Invariant, target.Family(o.Violation.Key))
+		return fmt.Sprintf("%v of %q", o.Violation.Invariant, target.NamePattern(o.Violation.Key))
 	case o.Panic != nil:
 		return origin(o.Panic)
 	case o.Kind == Found:

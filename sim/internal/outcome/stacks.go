@@ -70,10 +70,10 @@ func FollowsFromHang(v verdict.Violation) bool {
 func (o *Outcome) PanicFrames() []callsite.Frame { return ownFrames(o.Panic) }
 
 // origin returns the type of a panic's value, and the line of code where it happened.
-func origin(p *world.Panic) string { return fmt.Sprintf("%T %s", p.Value, place(p)) }
+func origin(p *world.Panic) string { return fmt.Sprintf("%T %s", p.Value, panicLine(p)) }
 
-// place returns the line of code where a panic happened.
-func place(p *world.Panic) string {
+// panicLine returns the line of code where a panic happened.
+func panicLine(p *world.Panic) string {
 	if frames := ownFrames(p); len(frames) > 0 {
 		return fmt.Sprintf("%s:%d", frames[0].File, frames[0].Line)
 	}

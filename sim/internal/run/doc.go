@@ -3,7 +3,7 @@
 //	world      the event loop, and the processes of the clients; start here
 //	coroutine  the default driver, which runs the code of those processes
 //	inject     injects the aimed faults
-//	calllog    the stacks and lines of calls and strikes
+//	calllog    the stacks and lines of calls and injected faults
 //	belief     which locks the processes believe that they hold
 //	runner     puts a world together, and starts its runs
 //	cluster    the servers, the messages and the faults

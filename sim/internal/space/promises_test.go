@@ -196,7 +196,7 @@ func checkPromises(t *testing.T, base Space, first Seeded, calls ...setting) {
 			promised = append(promised, s)
 		}
 	}
-	calm := Draw(sp, calmest{})
+	calmest := Draw(sp, calmest{})
 	unseen := slices.DeleteFunc(slices.Clone(promised), func(s setting) bool {
 		startsTogether := s.is("Skew") && !sp.allows("offset") // and only a step or a long drift uses the whole range
 		return s.sometimes == nil || startsTogether
@@ -216,7 +216,7 @@ func checkPromises(t *testing.T, base Space, first Seeded, calls ...setting) {
 				return
 			}
 		}
-		if !sp.stillHas(sc, calm) {
+		if !sp.stillHas(sc, calmest) {
 			t.Errorf("%s with %v: Check would advise deleting this scenario, which the space has generated", sc.Name, calls)
 			return
 		}

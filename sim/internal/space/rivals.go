@@ -29,12 +29,12 @@ func (d *draft) startInTurn() {
 	if n := int64(len(d.sc.Nodes)); n > 0 {
 		rate = d.sc.Nodes[d.Int("in_turn.node", 0, n-1)].Clock.Rate
 	}
-	life := clock.Duration(rate.Reached(int64(d.ttl + 1e6))) // a server rounds to milliseconds
+	lifetime := clock.Duration(rate.Reached(int64(d.ttl + 1e6))) // a server rounds to milliseconds
 	clients := d.sc.Clients[:len(d.sc.Clients)-len(d.sc.Hosts())]
 	for i := 1; i < len(clients); i++ {
 		label := clients[i].Name + ".in_turn"
 		late := pick(d, label, 0, d.span(label+".late", 0, d.ttl/50)) // latencies differ
-		start := clients[i-1].Start + life + late
+		start := clients[i-1].Start + lifetime + late
 		if hasTimeToWork := start <= faultsEndOf(&d.sc)/2; !hasTimeToWork {
 			return
 		}

@@ -235,5 +235,5 @@ func lingers(sc *scenario.Scenario, f *scenario.Fault) clock.Duration {
 
 // outlastsFaultPhase reports whether a fault reaches into the recovery period, other than by a client that stays down.
 func outlastsFaultPhase(sc *scenario.Scenario, f *scenario.Fault) bool {
-	return int64(f.At+f.For+lingers(sc, f)) > rules.CalmFrom(sc) || staysDown(f) && (isServer(sc, f.On) || isHost(sc, f.On))
+	return int64(f.At+f.For+lingers(sc, f)) > rules.RecoveryFrom(sc) || staysDown(f) && (isServer(sc, f.On) || isHost(sc, f.On))
 }

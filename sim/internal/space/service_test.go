@@ -34,12 +34,12 @@ func TestServiceEndsItsFaults(t *testing.T) {
 				if ends && f.For == 0 {
 					down[f.On] = true
 				}
-				if int64(f.At+f.For) > rules.CalmFrom(&sc) || down[f.On] && f.On[0] != 'c' {
+				if int64(f.At+f.For) > rules.RecoveryFrom(&sc) || down[f.On] && f.On[0] != 'c' {
 					t.Fatalf("seed %d: %+v reaches into the calm time", seed, f)
 				}
 			}
 			for _, c := range sc.Network.Cuts {
-				if c.For == 0 || int64(c.At+c.For) > rules.CalmFrom(&sc) {
+				if c.For == 0 || int64(c.At+c.For) > rules.RecoveryFrom(&sc) {
 					t.Fatalf("seed %d: %+v reaches into the calm time", seed, c)
 				}
 			}

@@ -67,15 +67,15 @@ func TestScenariosStateTheirOutageBudget(t *testing.T) {
 		"an edited policy": {base.Edit(func(sc *scenario.Scenario) { sc.Lock.Retry = scenario.Retry{Tries: 2} }), 2 * second},
 		"an edited budget": {base.Edit(func(sc *scenario.Scenario) { sc.Lock.Retry.Outage = 7e6 }), 7 * ms},
 	} {
-		sc, calm := Generate(c.space, 1), Draw(c.space, calmest{})
+		sc, calmest := Generate(c.space, 1), Draw(c.space, calmest{})
 		if got := time.Duration(sc.Lock.Retry.Outage); got != c.want {
 			t.Errorf("%s: the budget is %v, want %v", name, got, c.want)
 		}
-		if !c.space.stillHas(sc, calm) {
+		if !c.space.stillHas(sc, calmest) {
 			t.Errorf("%s: the space disowns its scenario", name)
 		}
 		sc.Lock.Retry.Outage = 0
-		if has, want := c.space.stillHas(sc, calm), name != "an edited budget"; has != want {
+		if has, want := c.space.stillHas(sc, calmest), name != "an edited budget"; has != want {
 			t.Errorf("%s: the space has the scenario without a budget: %t, want %t", name, has, want)
 		}
 	}

@@ -64,7 +64,7 @@ func (c *deadlineCheck) isTestedByWork(lease *verdict.Lease) bool {
 
 // hasKeyExpired reports whether a key that existed at the grant of a lease has expired during the run.
 func (c *deadlineCheck) hasKeyExpired(lease *verdict.Lease) bool {
-	return slices.ContainsFunc(c.verdict.Blocks, func(key verdict.Block) bool {
+	return slices.ContainsFunc(c.verdict.KeyLifetimes, func(key verdict.KeyLifetime) bool {
 		existed := key.From <= lease.Granted && lease.Granted < key.To
 		return existed && key.Ends == verdict.Expired && key.To < int64(c.scenario.Until)
 	})

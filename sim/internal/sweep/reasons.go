@@ -28,10 +28,10 @@ func (t *Tally) status(setting Setting, hold string) (status grid.Status, reason
 		return grid.ShowsNothing, "no lock was granted: " + why, false
 	}
 	if s.IsFarFromDeadline {
-		s.Cure = cmp.Or(howToReachDeadline(setting, hold), s.Cure)
+		s.Advice = cmp.Or(howToReachDeadline(setting, hold), s.Advice)
 	}
-	cure := strings.TrimSuffix(strings.Join(strings.Fields(s.Cure), " "), ".")
-	return grid.ShowsNothing, s.What + ". " + cure, s.IsFarFromDeadline
+	advice := strings.TrimSuffix(strings.Join(strings.Fields(s.Advice), " "), ".")
+	return grid.ShowsNothing, s.What + ". " + advice, s.IsFarFromDeadline
 }
 
 // whyNoGrant returns what in a setting keeps every client out, or "".

@@ -45,7 +45,7 @@ func expiry(x *exclusion, l *Lease) int64 {
 		return 0
 	}
 	ends := make([]int64, 0, 16) // by server or voter: when it would have ceased to keep others out
-	x.visitKeys(l, func(b *Block) {
+	x.visitKeys(l, func(b *KeyLifetime) {
 		if b.To < l.Granted || b.From > l.ExclusionEnds { // a client may use one owner value for many leases
 			return
 		}

@@ -12,8 +12,8 @@ import (
 )
 
 // This file applies each command that a server has executed to the lifetimes of its keys, and counts it for the attempt that
-// has sent it. A SET NX that succeeds begins a Block, and is a grant for its attempt. One that finds another's key only
-// shows the attempt that the lock is held.
+// has sent it. A SET NX that succeeds begins a KeyLifetime, and is a grant for its attempt. One that finds another's key
+// only shows the attempt that the lock is held.
 
 // execute notes what a server has done with a key.
 func (c *Checker) execute(e *history.Event) {
@@ -56,7 +56,7 @@ func (c *Checker) execute(e *history.Event) {
 type keyCommand struct {
 	checker *Checker
 	command *history.Event
-	key     *Block // as the server had it at that moment
+	key     *KeyLifetime // as the server had it at that moment
 }
 
 // endKey ends the lifetime of the key, and notes whether its owner has freed it.

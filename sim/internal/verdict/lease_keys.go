@@ -13,7 +13,7 @@ import (
 // The lease keeps rivals out for as long as enough of them last.
 
 // Keepers names the nodes that have the key of an owner at an instant, such as "A and B". It needs all of that owner's keys.
-func Keepers(sc *scenario.Scenario, lifetimes iter.Seq[*Block], owner, key string, at int64) string {
+func Keepers(sc *scenario.Scenario, lifetimes iter.Seq[*KeyLifetime], owner, key string, at int64) string {
 	var nodes, former []string
 	for b := range lifetimes {
 		switch name := sc.Nodes[b.Node].Name; {
@@ -94,7 +94,7 @@ func (x *exclusion) findKeys(l *Lease) {
 // keepsOut returns how many nodes have the key of a lease at an instant, and when the first of them ceases to.
 func (x *exclusion) keepsOut(l *Lease, at int64) (nodes int, until int64) {
 	until = scenario.Never
-	x.visitKeys(l, func(b *Block) {
+	x.visitKeys(l, func(b *KeyLifetime) {
 		if b.From <= at && at < b.To {
 			nodes++
 			until = min(until, b.To)
@@ -104,8 +104,8 @@ func (x *exclusion) keepsOut(l *Lease, at int64) (nodes int, until int64) {
 }
 
 // visitKeys calls visit for each key or promise that has backed a lease at some time.
-func (x *exclusion) visitKeys(l *Lease, visit func(*Block)) {
-	visitIfOwn := func(b *Block) {
+func (x *exclusion) visitKeys(l *Lease, visit func(*KeyLifetime)) {
+	visitIfOwn := func(b *KeyLifetime) {
 		if b.isOf(l.Key) {
 			visit(b)
 		}

@@ -17,8 +17,8 @@ func (m *machines) isLong(ttl int64) bool { return ttl/longKeyFactor >= int64(m.
 // noteLongKey notes the first named key with such a TTL under which its client does marked work. A key that gets that TTL
 // only after the work is no mistake: it has become the mark of a finished job.
 func noteLongKey(c *Checker) {
-	for i := range c.Blocks {
-		b := &c.Blocks[i]
+	for i := range c.KeyLifetimes {
+		b := &c.KeyLifetimes[i]
 		if !c.isLong(b.longestTTL) || !c.lockKeys.isNamed(b.set.Key) {
 			continue
 		}
@@ -35,9 +35,9 @@ func noteLongKey(c *Checker) {
 
 // nextNamedKey returns when the nth key's client next sets another named key, or Never. Its later work rests on that key.
 func nextNamedKey(c *Checker, n int) int64 {
-	b, client := &c.Blocks[n], c.keyLog.origin(&c.Blocks[n]).Client
-	for i := n + 1; i < len(c.Blocks); i++ {
-		next := &c.Blocks[i]
+	b, client := &c.KeyLifetimes[n], c.keyLog.origin(&c.KeyLifetimes[n]).Client
+	for i := n + 1; i < len(c.KeyLifetimes); i++ {
+		next := &c.KeyLifetimes[i]
 		if next.Key != b.Key && c.keyLog.origin(next).Client == client && c.lockKeys.isNamed(next.set.Key) {
 			return next.From
 		}

@@ -55,8 +55,8 @@ func (r recovery) checkConditions() {
 func (r recovery) checkEndlessLocks() {
 	c := r.checker
 	abandoned := map[history.Text]int{} // by key: on how many servers
-	for i := range c.Blocks {
-		key := &c.Blocks[i]
+	for i := range c.KeyLifetimes {
+		key := &c.KeyLifetimes[i]
 		set := c.keyLog.origin(key)
 		if !r.isAbandoned(key, set) {
 			continue
@@ -77,7 +77,7 @@ func (r recovery) checkEndlessLocks() {
 }
 
 // isAbandoned reports whether a key is a lock that never expires, and whose holder is gone. Set is the command that made it.
-func (r recovery) isAbandoned(key *Block, set *history.Event) bool {
+func (r recovery) isAbandoned(key *KeyLifetime, set *history.Event) bool {
 	existsAtEnd := key.From <= r.end && r.end < key.To
 	if !existsAtEnd || key.expiryMillis < lockop.Forever {
 		return false
@@ -117,7 +117,7 @@ func (r recovery) checkWaiters() {
 	for _, waiter := range r.waiters() {
 		key := c.h.Text(waiter.Key)
 		isHeld := slices.ContainsFunc(c.Leases, func(l Lease) bool { return l.Key == key && l.TrustEnds > r.middle })
-		isTaken := slices.ContainsFunc(c.Blocks, func(b Block) bool { return b.Key == key && b.From < r.middle && r.middle < b.To })
+		isTaken := slices.ContainsFunc(c.KeyLifetimes, func(b KeyLifetime) bool { return b.Key == key && b.From < r.middle && r.middle < b.To })
 		if isHeld || isTaken || c.mayWaitOutRestart(int(waiter.Client), c.TTLs, r.middle) {
 			continue
 		}

@@ -49,8 +49,8 @@ func (x *pauseExcuses) times(sections [2]*Lease) (times node.Intervals) {
 // that outlives half of the time of faults is none, because that time is drawn to fit those.
 func (x *pauseExcuses) longestTTL(s *Lease) int64 {
 	var known int64
-	for i := range x.verdict.Blocks {
-		b := &x.verdict.Blocks[i]
+	for i := range x.verdict.KeyLifetimes {
+		b := &x.verdict.KeyLifetimes[i]
 		existsAtEntry := b.From <= s.Granted && s.Granted < b.To
 		if existsAtEntry && x.keyLog.origin(b).Client == s.grant.Client && x.lockKeys.isLock(b.set.Key) {
 			known = max(known, b.longestTTL)
@@ -61,7 +61,7 @@ func (x *pauseExcuses) longestTTL(s *Lease) int64 {
 	}
 	longest := int64(x.sc.Lock.TTL)
 	for _, ttl := range x.verdict.TTLs {
-		if int64(ttl) <= rules.CalmFrom(x.sc)/2 {
+		if int64(ttl) <= rules.RecoveryFrom(x.sc)/2 {
 			longest = max(longest, int64(ttl))
 		}
 	}

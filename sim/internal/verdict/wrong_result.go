@@ -62,7 +62,7 @@ func checkFailedExtension(c *Checker, e *history.Event) {
 			sent, refused = 0, 0
 		case history.Sent:
 			sent |= 1 << x.Node
-		case history.Heard:
+		case history.Received:
 			if x.Status == redlock.Gone || x.Status == redlock.Others { // before it was sent: an answer to an earlier extension
 				refused |= sent & (1 << x.Node)
 			}

@@ -92,7 +92,7 @@ func TestAddressTurnsOffStatementTimeout(t *testing.T) {
 				defer pool.Close()
 				_, failure = pool.Exec("UPDATE t SET n = n + 1 WHERE id = $1", 1)
 			}))
-			if err != nil || failure != nil || len(h.Strikes) != 1 {
+			if err != nil || failure != nil || len(h.Injections) != 1 {
 				t.Errorf("%s with %s: the run: %v; the statement: %v", driver, setting, err, failure)
 			}
 		}

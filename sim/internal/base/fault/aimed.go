@@ -220,8 +220,8 @@ func Aimed[Name ~string](name Name) AimedKind {
 	return AimedKind{Name: string(name)}
 }
 
-// StrikesProgram reports whether the fault happens to the machine that it is on, and not to a request of that machine.
-func (k AimedKind) StrikesProgram() bool {
+// HitsProgram reports whether the fault happens to the machine that it is on, and not to a request of that machine.
+func (k AimedKind) HitsProgram() bool {
 	return k.Victim == Caller || k.Victim == Receiver || k.InCode()
 }
 
@@ -231,8 +231,8 @@ func (k AimedKind) OnMessage() bool { return k.Victim == Request || k.Victim == 
 // InCode reports whether it waits for a call site, and not for a call to the world.
 func (k AimedKind) InCode() bool { return k.Victim == Goroutine || k.Victim == Readings }
 
-// StrikesAsSent reports whether it is injected when its own client makes the call.
-func (k AimedKind) StrikesAsSent() bool {
+// HitsAsSent reports whether it is injected when its own client makes the call.
+func (k AimedKind) HitsAsSent() bool {
 	return !k.InCode() && k.Victim != Commit && k.Victim != Receiver
 }
 

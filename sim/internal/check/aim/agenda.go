@@ -16,7 +16,7 @@ import (
 
 // An agenda has the jobs of one search, and its search plan.
 type agenda struct {
-	*searchplan.Ledger
+	*searchplan.Plan
 	dealer dealer
 
 	pending []job // the most promising first
@@ -54,12 +54,12 @@ const (
 	callsTogether    // the calls of clients that start together
 	callsInTurns     // the same with rivals that come later
 	callersTogether  // calls that differ from those only in their callers
-	ownPlaces        // preemptions in the user's code
+	ownCallSites     // preemptions in the user's code
 	callsAfterFaults // calls that only a fault brings to light
 	races
-	startUp      // the calls that a service makes before it listens
-	otherPlaces  // preemptions in dependencies
-	otherCallers // all else that differs only in its callers
+	startUp        // the calls that a service makes before it listens
+	otherCallSites // preemptions in dependencies
+	otherCallers   // all else that differs only in its callers
 	margins
 	edges       // other faults at the edge of a lease
 	lateOutages // those of a short search, and those for a heartbeat that only a fault has shown
@@ -75,7 +75,7 @@ func (p priority) compare(other priority) int {
 func (a *agenda) plan(e *searchplan.Entry, p priority, run func() searchplan.Reason) {
 	isOurs := a.deal(e, p)
 	if isOurs {
-		a.Ledger.Add(e)
+		a.Plan.Add(e)
 	}
 	a.queue(job{e, p, run, !isOurs})
 }
@@ -103,7 +103,7 @@ type postponed struct {
 // postpone adds an entry that is skipped, unless there is time for Deepen.
 func (a *agenda) postpone(e *searchplan.Entry, why searchplan.Reason, plan func()) {
 	if a.deal(e, priority{}) {
-		a.Ledger.Add(e).End(why)
+		a.Plan.Add(e).End(why)
 		a.later = append(a.later, postponed{e, plan})
 	}
 }
@@ -113,8 +113,8 @@ func (a *agenda) drop(j job, why searchplan.Reason) {
 	if j.isOthers {
 		return
 	}
-	if j.Subject == searchplan.Place && !slices.Contains(a.Entries, j.Entry) { // the survey, which each shard needs
-		a.Ledger.Add(j.Entry)
+	if j.Subject == searchplan.CallSite && !slices.Contains(a.Entries, j.Entry) { // the survey, which each shard needs
+		a.Plan.Add(j.Entry)
 	}
 	j.End(why)
 	a.later = append(a.later, postponed{j.Entry, func() {

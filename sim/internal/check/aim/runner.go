@@ -28,11 +28,11 @@ type Lab interface {
 	// Try runs a scenario, and keeps its failure, unless it already has the same one.
 	Try(scenario.Scenario) *outcome.Outcome
 
-	// Calm runs the fault-free scenario that draw returns. If the run reveals something that the scenario must fit, such as
-	// a new TTL, Calm draws and runs it again. Together says that all clients of the scenario start at once.
-	Calm(draw func() scenario.Scenario, together bool) *outcome.Outcome
+	// FaultFree runs the fault-free scenario that draw returns. If the run reveals something that the scenario must fit, such
+	// as a new TTL, FaultFree draws and runs it again. Together says that all clients of the scenario start at once.
+	FaultFree(draw func() scenario.Scenario, together bool) *outcome.Outcome
 
-	// Survey is like Calm, but the outcome also lists the places in the code at which a goroutine could be preempted.
+	// Survey is like FaultFree, but the outcome also lists the call sites at which a goroutine could be preempted.
 	Survey(draw func() scenario.Scenario) *outcome.Outcome
 
 	// Probe runs an experiment that even correct code may fail. Its failure is counted under the given excuse, and is not

@@ -25,7 +25,7 @@ func (a *agenda) inEachShard(lab Lab, plan func()) {
 	plan()
 	a.dealer.isDealing = false
 	if lab.Status() == target.Searching {
-		a.Plans = append(a.Plans, a.dealer.hash)
+		a.StageHashes = append(a.StageHashes, a.dealer.hash)
 	}
 }
 
@@ -35,7 +35,7 @@ func (a *agenda) deal(e *searchplan.Entry, p priority) bool {
 	if !d.isDealing {
 		return true
 	}
-	if e.Subject == searchplan.Place { // each shard has surveyed them after other runs, so a cache of the code may have hidden some
+	if e.Subject == searchplan.CallSite { // each shard has surveyed them after other runs, so a cache of the code may have hidden some
 		return a.dealer.shard.Of == 0 || target.Hash(e.Name)%a.dealer.shard.Of == a.dealer.shard.Index-1
 	}
 	turn := d.dealt[p] + uint64(p.tier) + uint64(p.rank)
@@ -49,5 +49,5 @@ func (a *agenda) add(e *searchplan.Entry) *searchplan.Entry {
 	if a.dealer.isDealing && a.dealer.shard.Index > 1 {
 		return e
 	}
-	return a.Ledger.Add(e)
+	return a.Plan.Add(e)
 }

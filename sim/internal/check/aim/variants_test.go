@@ -12,7 +12,7 @@ func TestVariantThatTimeCutsIsNotRedundant(t *testing.T) {
 		for _, d := range []difference{similarName, otherInputs} {
 			v := &workVariant{WorkKind: target.WorkKind{IsExact: true}, difference: d}
 			own := []*searchplan.Entry{{Subject: searchplan.Work, State: searchplan.Skipped, Reason: why}}
-			if got := (&marginPlanner{agenda: &agenda{Ledger: new(searchplan.Ledger)}}).isRedundant(v, own); got != want {
+			if got := (&marginPlanner{agenda: &agenda{Plan: new(searchplan.Plan)}}).isRedundant(v, own); got != want {
 				t.Errorf("reason %d, difference %d: got %v", why, d, got)
 			}
 		}

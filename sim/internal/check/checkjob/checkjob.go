@@ -79,10 +79,10 @@ func (r *Result) Fits(other *Result) bool {
 }
 
 func (r *Result) plans() []uint64 {
-	if r.Coverage == nil || r.Coverage.Ledger == nil {
+	if r.Coverage == nil || r.Coverage.Plan == nil {
 		return nil
 	}
-	return r.Coverage.Ledger.Plans
+	return r.Coverage.Plan.StageHashes
 }
 
 // Add adds the result of another shard.

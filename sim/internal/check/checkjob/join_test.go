@@ -52,7 +52,7 @@ func fill(v reflect.Value) {
 	}
 }
 
-// addLeaves adds the plain values below v by their paths, such as "Coverage.Struck[]".
+// addLeaves adds the plain values below v by their paths, such as "Coverage.Injected[]".
 func addLeaves(leaves map[string]reflect.Value, path string, v reflect.Value) {
 	if _, ok := samples[v.Type()]; ok {
 		leaves[path] = reflect.ValueOf(!v.IsZero())
@@ -89,11 +89,11 @@ func filled() *Result {
 	r := new(Result)
 	fill(reflect.ValueOf(r).Elem())
 	r.Failures[0].Format = "" // no record has it, because only the process that has found the failure uses it
-	for i := range r.Coverage.Ledger.Entries {
-		r.Coverage.Ledger.Entries[i].IsOnlyCutPoint = false // for the same reason
+	for i := range r.Coverage.Plan.Entries {
+		r.Coverage.Plan.Entries[i].IsOnlyCutPoint = false // for the same reason
 	}
 
-	r.Coverage.Reach.CalmExit.IsFarFromDeadline = false // an exit is never about that
+	r.Coverage.Reach.FaultFreeExit.IsFarFromDeadline = false // an exit is never about that
 	return r
 }
 
@@ -109,7 +109,7 @@ func stored(t *testing.T, r *Result) (read *Result) {
 	return read
 }
 
-// A new field of Result, Coverage, Evidence or Ledger fails this test until it is stored and joined.
+// A new field of Result, Coverage, Evidence or Plan fails this test until it is stored and joined.
 func TestEachFieldSurvivesAJoin(t *testing.T) {
 	idle := func() *Result { return &Result{Space: "x", Coverage: new(coverage.Coverage)} }
 	for order, shards := range map[string][2]*Result{"first": {filled(), idle()}, "last": {idle(), filled()}} {

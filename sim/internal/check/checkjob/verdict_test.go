@@ -118,7 +118,7 @@ func TestRecordKeepsBinaryKeys(t *testing.T) {
 func TestDamagedLedgerIsRefused(t *testing.T) {
 	for want, entry := range map[string]*searchplan.Entry{"is null": nil, "lacks its scenario": {Margin: new(searchplan.Margin)}} {
 		record := job.NewRecord[Plan, Result](Plan{Test: "TestX", Call: 1}, job.Whole)
-		record.Result.Coverage = &coverage.Coverage{Ledger: &searchplan.Ledger{Entries: []*searchplan.Entry{entry}}}
+		record.Result.Coverage = &coverage.Coverage{Plan: &searchplan.Plan{Entries: []*searchplan.Entry{entry}}}
 		file := filepath.Join(t.TempDir(), "record.jsonl")
 		if err := record.Save(file); err != nil {
 			t.Fatal(err)

@@ -71,16 +71,16 @@ func onlyRefusals(e *Evidence, _ Claim) *Inconclusive {
 	case e.Grants > 0, a.IsRightlyRefused:
 		return nil
 	case a.Refusal != "":
-		return &Inconclusive{What: "no lock was granted", Cure: "One of the errors: " + a.Refusal}
+		return &Inconclusive{What: "no lock was granted", Advice: "One of the errors: " + a.Refusal}
 	default:
 		return because(a.WantsLock, "no lock was granted", "No call of Acquire has returned.")
 	}
 }
 
 func runsTooShort(e *Evidence, claim Claim) *Inconclusive {
-	cure := longerRuns[claim]
+	advice := longerRuns[claim]
 	if claim == CodeIsCorrect {
-		cure = "Give the space the TTL of the lock, or give the space or the scenario a longer Length."
+		advice = "Give the space the TTL of the lock, or give the space or the scenario a longer Length."
 	}
-	return because(2*e.CutShort > e.Runs, "most runs ended before their first holder was done", cure)
+	return because(2*e.CutShort > e.Runs, "most runs ended before their first holder was done", advice)
 }

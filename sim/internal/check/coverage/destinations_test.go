@@ -23,7 +23,7 @@ func TestRunWithDisturbedMessagesHasFaults(t *testing.T) {
 		sc.Network = c.network
 		var covered Coverage
 		addRun(t, &covered, Test{HasWorkload: true}, sc, works(time.Second))
-		if got := covered.Called.CalmRuns; got != c.want {
+		if got := covered.Called.FaultFreeRuns; got != c.want {
 			t.Errorf("%s: %d runs without faults, want %d", name, got, c.want)
 		}
 	}

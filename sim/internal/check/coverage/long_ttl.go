@@ -16,7 +16,7 @@ var longTTLAnalyzer = analyzer{add: func(c *Coverage, r run) {
 	if key.TTL == 0 || sp == nil || !sp.HasTTL {
 		return
 	}
-	pattern := target.Family(key.Name)
+	pattern := target.NamePattern(key.Name)
 	text := fmt.Sprintf("Marked work ran under the key %q, whose TTL is %s, but the space states a TTL of %s. If its holder "+
 		"crashes, nobody works for that long. To fix it, %s.",
 		pattern, arith.Span(clock.Duration(key.TTL)), arith.Span(r.Scenario.Lock.TTL), factors.CheckUnit)

@@ -21,7 +21,7 @@ import (
 
 // marginCaveats has all that those sentences depend on.
 type marginCaveats struct {
-	plan            *searchplan.Ledger
+	plan            *searchplan.Plan
 	shortestPromise map[string]clock.Duration // of the voters to a holder (p.Promises), by the name pattern of the key
 
 	renews       bool // a run without faults has renewed a lease
@@ -31,7 +31,7 @@ type marginCaveats struct {
 
 func newMarginCaveats(c *Coverage) marginCaveats {
 	return marginCaveats{
-		plan: c.Ledger, shortestPromise: c.Peers.ShortestPromise, renews: c.Locks.Renews, isInSuite: c.IsInSuite,
+		plan: c.Plan, shortestPromise: c.Peers.ShortestPromise, renews: c.Locks.Renews, isInSuite: c.IsInSuite,
 		mayHideDrift: !c.OnMachines && !c.UsesLock,
 	}
 }
@@ -53,7 +53,7 @@ func (c marginCaveats) of(m *searchplan.Margin) string {
 // ofShortPromise says if some promise was shorter than the one with which the margin was measured. The margin itself stays,
 // because the holder may know how long each promise is.
 func (c marginCaveats) ofShortPromise(m *searchplan.Margin) string {
-	shortest, isKnown := c.shortestPromise[target.Family(m.Work)]
+	shortest, isKnown := c.shortestPromise[target.NamePattern(m.Work)]
 	less := m.Lease - shortest
 	if !isKnown || less <= verdict.SameLength {
 		return ""

@@ -30,7 +30,7 @@ var whyNoMargin = map[searchplan.Reason]string{
 	searchplan.DoneOnce:        "it is done only once, and stops within half of its lease if its holder is cut off",
 	searchplan.NoOutage:        "the space rules out a partition that outlasts the lease",
 	searchplan.NoPause:         "the space rules out the pause that would push the work to the end of the lease",
-	searchplan.NoCalmWork:      "no client does it early in a run without faults",
+	searchplan.NoFaultFreeWork: "no client does it early in a run without faults",
 	searchplan.NoRequest:       "the search saw no request with a reply before the work",
 	searchplan.NoTrace:         "once the holder is cut off, no marked write and no p.Critical shows when it stops",
 	searchplan.NoRivalGetsIn:   "no other client got in while the holder was cut off",
@@ -116,8 +116,8 @@ func (x marginExplainer) withAdvice(e *searchplan.Entry) string {
 	if x.grantor == "" || !wouldPromisesMeasure(e) {
 		return text
 	}
-	if _, isPromised := x.promised[target.Family(e.Name)]; isPromised {
-		return text + prose.If(e.Reason != searchplan.NoCalmWork,
+	if _, isPromised := x.promised[target.NamePattern(e.Name)]; isPromised {
+		return text + prose.If(e.Reason != searchplan.NoFaultFreeWork,
 			". To get the margin from p.Promises, state the holder's deadline with p.Holds")
 	}
 	return text + ". If " + x.grantor + " the lease, report each grant with p.Promises, which gives the exact margin: " +

@@ -92,12 +92,12 @@ func hasLessMargin(a, b *searchplan.Entry) bool {
 }
 
 // measurementsOf returns the entries about marked work, without the variants that the search has only counted.
-func measurementsOf(plan *searchplan.Ledger) []*searchplan.Entry {
+func measurementsOf(plan *searchplan.Plan) []*searchplan.Entry {
 	return plan.Where(func(e *searchplan.Entry) bool { return e.Subject == searchplan.Work && e.State != searchplan.Counted })
 }
 
 // plansWork reports whether the search has seen marked work.
-func plansWork(plan *searchplan.Ledger) bool {
+func plansWork(plan *searchplan.Plan) bool {
 	return len(plan.Where(func(e *searchplan.Entry) bool { return e.Subject == searchplan.Work })) > 0
 }
 

@@ -21,8 +21,10 @@ import (
 //	905ms at most for "export" if the holder's clock runs 0.502 % slow and the others 0.502 % fast
 
 // marginText returns a margin with its conditions. It names the work only if the plan has other work too.
-func marginText(plan *searchplan.Ledger, m *searchplan.Margin) string {
-	isOtherWork := func(e *searchplan.Entry) bool { return e.IsVariant || target.Family(e.Name) != target.Family(m.Work) }
+func marginText(plan *searchplan.Plan, m *searchplan.Margin) string {
+	isOtherWork := func(e *searchplan.Entry) bool {
+		return e.IsVariant || target.NamePattern(e.Name) != target.NamePattern(m.Work)
+	}
 	work := prose.If(slices.ContainsFunc(measurementsOf(plan), isOtherWork), fmt.Sprintf(" for %q", m.Work))
 	ttl := prose.If(m.DrawnTTL > 0, fmt.Sprintf(" with a TTL of %v, the worst that the code was seen to use,", m.DrawnTTL))
 	return fmt.Sprintf("%s%s%s %s", figure(m), work, ttl, clockConditions(m, plan.HasSkew)+faultConditions(m))

@@ -15,7 +15,7 @@ func TestMarginNamesSkewOnlyIfItIsSet(t *testing.T) {
 	m := &searchplan.Margin{In: scenario.Plain(2, 1)}
 	m.In.Faults = []scenario.Fault{{Kind: fault.Rate, On: "c1", For: m.In.Until, Rate: (-clock.Percent).Rate()}}
 	for _, hasSkew := range []bool{false, true} {
-		if text := marginText(&searchplan.Ledger{HasSkew: hasSkew}, m); strings.Contains(text, "Skew") != hasSkew {
+		if text := marginText(&searchplan.Plan{HasSkew: hasSkew}, m); strings.Contains(text, "Skew") != hasSkew {
 			t.Errorf("Skew is set: %v; the margin is %s", hasSkew, text)
 		}
 	}

@@ -13,10 +13,10 @@ import (
 // valueOf returns the margin that the entries of one piece of work show. If they are incomplete, the least gap is still worth
 // knowing if it is negative, if it only differs from seed to seed, if it includes all retries of the holder
 // or the wait of a rival, or if the measurement has run out of runs.
-func valueOf(work string, l *searchplan.Ledger, explain func(*searchplan.Entry) string) grid.Margin {
+func valueOf(work string, plan *searchplan.Plan, explain func(*searchplan.Entry) string) grid.Margin {
 	value := grid.Margin{Work: work}
 	isBounded := true
-	for _, e := range l.Unmeasured() {
+	for _, e := range plan.Unmeasured() {
 		if isBounded {
 			value.Reason = explain(e)
 		}
@@ -26,10 +26,10 @@ func valueOf(work string, l *searchplan.Ledger, explain func(*searchplan.Entry) 
 		isBounded = isBounded && slices.Contains(bounded, e.Reason)
 	}
 	isByLuck := func(e *searchplan.Entry) bool { return finishesWithoutDeadline(e) && e.Reason != searchplan.Retries }
-	if isBounded && slices.ContainsFunc(l.Entries, isByLuck) {
+	if isBounded && slices.ContainsFunc(plan.Entries, isByLuck) {
 		value.Reason, isBounded = whyNoMargin[searchplan.NoDeadline], false
 	}
-	if m := l.Least(searchplan.Measured, searchplan.Skipped); m != nil && (isBounded || m.Rounded() < 0) {
+	if m := plan.Least(searchplan.Measured, searchplan.Skipped); m != nil && (isBounded || m.Rounded() < 0) {
 		value.Value, value.Scenario = new(clock.Duration(m.Rounded())), new(m.In)
 		value.AtMost = value.Reason != ""
 	}
@@ -41,9 +41,9 @@ var ErrNoWork = errors.New("in runs without faults, " + unmarked)
 
 // Margins returns the drift margin of each piece of work in the search plan.
 func (c *Coverage) Margins() (margins []grid.Margin) {
-	all, explain := measurementsOf(c.Ledger), newMarginExplainer(c).withAdvice
+	all, explain := measurementsOf(c.Plan), newMarginExplainer(c).withAdvice
 	for _, name := range distinct(all, nameOf) {
-		margins = append(margins, valueOf(name, &searchplan.Ledger{Entries: named(all, name)}, explain))
+		margins = append(margins, valueOf(name, &searchplan.Plan{Entries: named(all, name)}, explain))
 	}
 	return margins
 }

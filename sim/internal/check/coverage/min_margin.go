@@ -21,7 +21,7 @@ var marginAnalyzer = analyzer{warnings: func(c *Coverage) Warnings { return newM
 // A minMarginCheck has all that this failure and its warnings depend on.
 type minMarginCheck struct {
 	required *clock.Duration                // nil without the option
-	plan     *searchplan.Ledger             // has an entry for each measurement
+	plan     *searchplan.Plan               // has an entry for each measurement
 	explain  func(*searchplan.Entry) string // says why a measurement has failed, and what to do about that
 
 	writesInFake bool   // the code calls a fake, and writes to a p.Resource
@@ -31,8 +31,8 @@ type minMarginCheck struct {
 
 func newMinMarginCheck(c *Coverage) minMarginCheck {
 	return minMarginCheck{
-		required: c.MinMargin, plan: c.Ledger, explain: newMarginExplainer(c).explain,
-		writesInFake: c.Traffic.FakeCalls > 0 && c.Marks.Writes > 0, isInSuite: c.IsInSuite, suiteAdvice: c.LeaseCure,
+		required: c.MinMargin, plan: c.Plan, explain: newMarginExplainer(c).explain,
+		writesInFake: c.Traffic.FakeCalls > 0 && c.Marks.Writes > 0, isInSuite: c.IsInSuite, suiteAdvice: c.LeaseAdvice,
 	}
 }
 
@@ -82,7 +82,7 @@ func (c minMarginCheck) err() error {
 // leastGap returns the least margin, or nil. The gap of a failed measurement counts too if the margin can't exceed it: a
 // late rival only adds to a gap, and further runs could only find a smaller one.
 func (c minMarginCheck) leastGap() *searchplan.Margin {
-	withGap := searchplan.Ledger{Entries: c.plan.Where(func(e *searchplan.Entry) bool {
+	withGap := searchplan.Plan{Entries: c.plan.Where(func(e *searchplan.Entry) bool {
 		hasLateRival := e.Reason == searchplan.OnSchedule || e.Reason == searchplan.Diverted
 		return e.State == searchplan.Measured || hasLateRival || e.Reason == searchplan.OutOfRuns
 	})}

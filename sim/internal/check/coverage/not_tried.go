@@ -36,7 +36,7 @@ type notTriedRow struct {
 
 func newNotTriedRow(c *Coverage) notTriedRow {
 	return notTriedRow{
-		skipped: skippedRuns(c), longerRuns: newTimeScale(c).advice(), holderFaults: c.Struck, notSimulated: c.Allowed,
+		skipped: skippedRuns(c), longerRuns: newTimeScale(c).advice(), holderFaults: c.Injected, notSimulated: c.Allowed,
 		runsCode: c.Code, isService: c.Service, isFullSimulation: c.OnMachines, isInSuite: c.IsInSuite,
 		lacksSuspends: c.LacksSuspends, pausesWrites: c.Marks.Correctness, isTame: c.Withstood,
 		hasLeases: c.Grants > 0, mayLock: c.mayLock(),

@@ -59,7 +59,7 @@ func notesOnLeases(c *Coverage) (r prose.Remarks) {
 	r.AddIf(c.reachesNoDeadline(), "In the random scenarios no lease of p.Holds reached its deadline, so they do not show "+
 		"that a holder stops in time. Package simlock tests that.")
 	keptAllLocks := c.Grants > 0 && c.Expired == 0 && !c.Locks.UsesHolds
-	r.AddIf(keptAllLocks && !c.onlySections() && leastCompleteMargin(c.Ledger) == nil,
+	r.AddIf(keptAllLocks && !c.onlySections() && leastCompleteMargin(c.Plan) == nil,
 		"No lock was lost: let the work take longer.")
 	r.AddIf(c.Grants > 0 && c.Code && !c.Marks.HasMarks(), "The code wrote to no p.Resource and entered no p.Critical, "+
 		"so only the test's own checks can notice two clients that work at the same time.")

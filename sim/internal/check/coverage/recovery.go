@@ -28,9 +28,9 @@ var recoveryAnalyzer = analyzer{
 }
 
 type recoveries struct {
-	Demands  Demands              `json:"demands,omitzero"`       // package search makes them
-	Slow     outcome.SlowRecovery `json:"slow,omitzero" join:"-"` // the slowest recovery of any run
-	SlowRuns int                  `json:"slow_runs,omitzero"`
+	RecoveryChecks RecoveryChecks       `json:"demands,omitzero"`       // package search makes them
+	Slow           outcome.SlowRecovery `json:"slow,omitzero" join:"-"` // the slowest recovery of any run
+	SlowRuns       int                  `json:"slow_runs,omitzero"`
 }
 
 func (c *recoveries) addSlow(slow outcome.SlowRecovery) {
@@ -39,19 +39,19 @@ func (c *recoveries) addSlow(slow outcome.SlowRecovery) {
 	}
 }
 
-// Demands are by the name of an action, and by the name pattern of marked work.
-type Demands struct {
-	Actions DemandList `json:"actions,omitzero"`
-	Work    DemandList `json:"work,omitzero"`
+// RecoveryChecks are by the name of an action, and by the name pattern of marked work.
+type RecoveryChecks struct {
+	Actions RecoveryCheckList `json:"actions,omitzero"`
+	Work    RecoveryCheckList `json:"work,omitzero"`
 }
 
-// A DemandList has no nil value, unless a record is damaged.
-type DemandList map[string]*Demand
+// A RecoveryCheckList has no nil value, unless a record is damaged.
+type RecoveryCheckList map[string]*RecoveryCheck
 
-// A Demand says whether one action must be answered after faults, or one piece of work must recur.
-type Demand struct {
-	State DemandState `json:"state,omitzero"`
-	Runs  int         `json:"runs,omitzero"` // with faults, after which it has worked or was refused
+// A RecoveryCheck says whether one action must be answered after faults, or one piece of work must recur.
+type RecoveryCheck struct {
+	State RecoveryCheckState `json:"state,omitzero"`
+	Runs  int                `json:"runs,omitzero"` // with faults, after which it has worked or was refused
 
 	// After some fault, an action was only ever refused: with any inputs, or with these.
 	IsRefused     bool   `json:"refused,omitzero"`
@@ -68,59 +68,59 @@ type Demand struct {
 	StoppedIn clock.Duration `json:"stopped_in,omitzero"`
 }
 
-// AddCalmRefusals adds what the probes of a run without faults have shown.
-func (d *Demand) AddCalmRefusals(r outcome.Refusals) {
+// AddFaultFreeRefusals adds what the probes of a run without faults have shown.
+func (d *RecoveryCheck) AddFaultFreeRefusals(r outcome.Refusals) {
 	d.RefusesAnyway, d.OnlyRefusesAnyway = d.RefusesAnyway || r.Some, d.OnlyRefusesAnyway || r.Only
 }
 
 // AddRefusals adds what the probes of a run with faults have shown.
-func (d *Demand) AddRefusals(r outcome.Refusals) {
+func (d *RecoveryCheck) AddRefusals(r outcome.Refusals) {
 	d.IsRefused, d.RefusedInputs = d.IsRefused || r.Only, max(d.RefusedInputs, r.Inputs)
 }
 
-func (d *Demand) isChecked() bool { return d.State == Demanded && d.Runs > 0 }
+func (d *RecoveryCheck) isChecked() bool { return d.State == Required && d.Runs > 0 }
 
-func (d *Demand) isOnlyRefused() bool {
+func (d *RecoveryCheck) isOnlyRefused() bool {
 	return d.isChecked() && (d.IsRefused || d.RefusedInputs != "" && !d.RefusesAnyway)
 }
 
 // isRefusedAnyway reports whether an action was only refused after some fault, and also without any.
-func (d *Demand) isRefusedAnyway() bool { return d.isOnlyRefused() && d.OnlyRefusesAnyway }
+func (d *RecoveryCheck) isRefusedAnyway() bool { return d.isOnlyRefused() && d.OnlyRefusesAnyway }
 
-func (d *Demand) hasRecovered() bool { return d.isChecked() && !d.isOnlyRefused() }
+func (d *RecoveryCheck) hasRecovered() bool { return d.isChecked() && !d.isOnlyRefused() }
 
 // isUnchecked reports whether nothing was required after faults. A recovery check that was given up has a warning of its own.
-func (d *Demand) isUnchecked() bool { return d.State < GivenUp && !d.isChecked() }
+func (d *RecoveryCheck) isUnchecked() bool { return d.State < GivenUp && !d.isChecked() }
 
-// A DemandState only rises. Records have its number.
-type DemandState uint8
+// A RecoveryCheckState only rises. Records have its number.
+type RecoveryCheckState uint8
 
 const (
-	unknowable DemandState = iota // no run without faults has shown whether it works
-	Demanded
+	unknowable RecoveryCheckState = iota // no run without faults has shown whether it works
+	Required
 	Unreliable // it does not always work without faults
 	GivenUp    // it has often been slow to recover
 	Stopped    // that is a failure of the test
 )
 
 // Of returns the recovery check with a name, which it adds if need be.
-func (list *DemandList) Of(name string) *Demand {
+func (list *RecoveryCheckList) Of(name string) *RecoveryCheck {
 	if *list == nil {
-		*list = DemandList{}
+		*list = RecoveryCheckList{}
 	}
 	if (*list)[name] == nil {
-		(*list)[name] = new(Demand)
+		(*list)[name] = new(RecoveryCheck)
 	}
 	return (*list)[name]
 }
 
 // in lists the names of the recovery checks in a state, or returns "".
-func (list DemandList) in(state DemandState) string {
-	return prose.Some(list.names(func(d *Demand) bool { return d.State == state }))
+func (list RecoveryCheckList) in(state RecoveryCheckState) string {
+	return prose.Some(list.names(func(d *RecoveryCheck) bool { return d.State == state }))
 }
 
 // names returns the quoted names of some recovery checks, sorted.
-func (list DemandList) names(is func(*Demand) bool) (names []string) {
+func (list RecoveryCheckList) names(is func(*RecoveryCheck) bool) (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(list)) {
 		if is(list.Of(name)) {
 			names = append(names, strconv.Quote(name))
@@ -130,13 +130,13 @@ func (list DemandList) names(is func(*Demand) bool) (names []string) {
 }
 
 // names returns the quoted names of some actions, and then those of such work.
-func (all Demands) names(is func(*Demand) bool) []string {
+func (all RecoveryChecks) names(is func(*RecoveryCheck) bool) []string {
 	return slices.Concat(all.Actions.names(is), all.Work.names(is))
 }
 
 // onlyRefused returns the actions that were only refused after some fault and not without, with the inputs if others
 // have worked.
-func (all Demands) onlyRefused() (texts []string) {
+func (all RecoveryChecks) onlyRefused() (texts []string) {
 	for _, name := range slices.Sorted(maps.Keys(all.Actions)) {
 		if d := all.Actions.Of(name); d.isOnlyRefused() && !d.isRefusedAnyway() {
 			texts = append(texts, strconv.Quote(name)+prose.If(!d.IsRefused, fmt.Sprintf(" with %.60s", d.RefusedInputs)))
@@ -150,22 +150,22 @@ func (c *recoveries) heldAfterFaults(test *Setup) (r prose.Remarks) {
 	const shown = 3
 	add := func(format string, names []string) {
 		more := prose.If(len(names) > shown, fmt.Sprintf(" and %d more", len(names)-shown))
-		r.AddIf(len(names) > 0 && !test.IsCalm, format, strings.Join(names[:min(len(names), shown)], ", ")+more)
+		r.AddIf(len(names) > 0 && !test.IsFaultFree, format, strings.Join(names[:min(len(names), shown)], ", ")+more)
 	}
-	add("after faults, %s worked again", c.Demands.names((*Demand).hasRecovered))
-	add("after some fault, the service only ever refused %s", c.Demands.onlyRefused())
-	add("the service refused %s with and without faults", c.Demands.names((*Demand).isRefusedAnyway))
-	add("recovery was not checked for %s", c.Demands.names((*Demand).isUnchecked))
+	add("after faults, %s worked again", c.RecoveryChecks.names((*RecoveryCheck).hasRecovered))
+	add("after some fault, the service only ever refused %s", c.RecoveryChecks.onlyRefused())
+	add("the service refused %s with and without faults", c.RecoveryChecks.names((*RecoveryCheck).isRefusedAnyway))
+	add("recovery was not checked for %s", c.RecoveryChecks.names((*RecoveryCheck).isUnchecked))
 	return append(r, c.stoppedWork(test)...)
 }
 
 // stoppedWork says which work has stopped without any fault. That may be a job that is done, or one that is broken.
 func (c *recoveries) stoppedWork(test *Setup) (r prose.Remarks) {
 	var longest clock.Duration
-	for name := range c.Demands.Work { // Deterministic: only the greatest value is used
-		longest = max(longest, c.Demands.Work.Of(name).StoppedIn)
+	for name := range c.RecoveryChecks.Work { // Deterministic: only the greatest value is used
+		longest = max(longest, c.RecoveryChecks.Work.Of(name).StoppedIn)
 	}
-	names := c.Demands.Work.names(func(d *Demand) bool { return d.StoppedIn > 0 })
+	names := c.RecoveryChecks.Work.names(func(d *RecoveryCheck) bool { return d.StoppedIn > 0 })
 	r.AddIf(len(names) > 0 && !test.IsInSuite, "%s stopped permanently in a run of %s without faults, while its lock "+
 		"was still granted (if the work must go on, check that with p.Eventually)",
 		prose.Some(names), arith.Span(longest))
@@ -174,20 +174,20 @@ func (c *recoveries) stoppedWork(test *Setup) (r prose.Remarks) {
 
 // summary returns the lines of a summary about the recovery checks.
 func (c *recoveries) summary(test *Setup) (r prose.Remarks) {
-	actions, work := c.Demands.Actions, c.Demands.Work
-	isIrregular := func(d *Demand) bool { return d.State == Unreliable || d.State == unknowable }
-	isUntried := func(d *Demand) bool { return d.State == Demanded && d.Runs == 0 && !test.IsCalm }
+	actions, work := c.RecoveryChecks.Actions, c.RecoveryChecks.Work
+	isIrregular := func(d *RecoveryCheck) bool { return d.State == Unreliable || d.State == unknowable }
+	isUntried := func(d *RecoveryCheck) bool { return d.State == Required && d.Runs == 0 && !test.IsFaultFree }
 	add := func(format, names string) { r.AddIf(names != "", format, names) }
-	add("after faults, these actions were answered again: %s", prose.Some(actions.names((*Demand).hasRecovered)))
-	add("after some fault, the service only ever refused %s, which fails no test", prose.Some(c.Demands.onlyRefused()))
-	add("the service refused %s with and without faults", prose.Some(actions.names((*Demand).isRefusedAnyway)))
-	add("after faults, this work resumed: %s", prose.Some(work.names((*Demand).hasRecovered)))
+	add("after faults, these actions were answered again: %s", prose.Some(actions.names((*RecoveryCheck).hasRecovered)))
+	add("after some fault, the service only ever refused %s, which fails no test", prose.Some(c.RecoveryChecks.onlyRefused()))
+	add("the service refused %s with and without faults", prose.Some(actions.names((*RecoveryCheck).isRefusedAnyway)))
+	add("after faults, this work resumed: %s", prose.Some(work.names((*RecoveryCheck).hasRecovered)))
 	add("not checked for actions that also fail without faults: %s", actions.in(Unreliable))
 	add("not checked for actions whose calls in the recovery period gave no HTTP status and no outcome of model.Do, "+
 		"or ended the run: %s", actions.in(unknowable))
 	add("not checked for work that does not recur in each run without faults: %s", prose.Some(work.names(isIrregular)))
 	add("not checked for what the test allows to stop, or no run with faults has shown: %s",
-		prose.Some(c.Demands.names(isUntried)))
+		prose.Some(c.RecoveryChecks.names(isUntried)))
 	return append(r, c.stoppedWork(test)...)
 }
 
@@ -197,7 +197,7 @@ func (c *recoveries) warnings(test *Setup) (w Warnings) {
 		"did after %s.%s",
 		c.SlowRuns, c.Slow.Check, arith.Span(c.Slow.Failed), arith.Span(c.Slow.Enough),
 		prose.If(!test.IsInSuite, " Recovery(d) on the space sets a limit."))
-	for _, list := range []DemandList{c.Demands.Actions, c.Demands.Work} {
+	for _, list := range []RecoveryCheckList{c.RecoveryChecks.Actions, c.RecoveryChecks.Work} {
 		w.AddIf(list.in(GivenUp) != "", rules.RecoversSlowly,
 			"After faults, %s often worked again only in a much longer recovery period, "+
 				"so later runs were not checked for stops-working.%s",

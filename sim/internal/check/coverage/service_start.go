@@ -50,15 +50,15 @@ func onlyDials(sum *reach, host string) bool {
 	return sum.Dialers[host] && !sum.Listeners[host]
 }
 
-// NoteCalmExit notes a program that exits with an error in the mildest run of a space. Such an exit usually fails a run
+// NoteFaultFreeExit notes a program that exits with an error in the mildest run of a space. Such an exit usually fails a run
 // that has no faults. But if the space sets a Skew or a Latency, even its mildest run has wrong clocks or slow messages.
 // That run then passes, and this note lets the test report the exit all the same.
-func (e *Evidence) NoteCalmExit(o *outcome.Outcome) {
+func (e *Evidence) NoteFaultFreeExit(o *outcome.Outcome) {
 	if x := o.Notes.Exit; x != nil && !o.Failed() && o.IsFaultless() {
 		name := o.Scenario.Clients[x.Client].Name
-		e.Reach.CalmExit = &Inconclusive{
-			What: name + " " + x.How + " even without faults",
-			Cure: "Its last lines:\n" + strings.Join(o.LastLines(name), "\n"),
+		e.Reach.FaultFreeExit = &Inconclusive{
+			What:   name + " " + x.How + " even without faults",
+			Advice: "Its last lines:\n" + strings.Join(o.LastLines(name), "\n"),
 		}
 	}
 }
@@ -75,7 +75,7 @@ func idleHost(e *Evidence, _ Claim) *Inconclusive {
 	host, idle := firstFalse(worked)
 	name, otherFailure := firstFalse(e.Reach.Worked) // which may be why the clients never get to the host
 	if hint := e.Reach.Errors[host]; idle && hint != "" {
-		return &Inconclusive{What: fmt.Sprintf("the host %q accepted connections, but executed nothing", host), Cure: hint}
+		return &Inconclusive{What: fmt.Sprintf("the host %q accepted connections, but executed nothing", host), Advice: hint}
 	}
 	return because(idle && (!otherFailure || strings.HasPrefix(name, host+":")),
 		fmt.Sprintf("the host %q accepted no connection", host), strings.TrimSpace("Do the clients get as far as "+

@@ -17,8 +17,8 @@ var idleAnalyzer = analyzer{warnings: (*Coverage).idleWarnings}
 // idleWarnings are about a service that does nothing at all. They exempt code whose goroutines the search has preempted, or
 // whose inputs it has varied, because the search can break such code without a request.
 func (c *Coverage) idleWarnings() (w Warnings) {
-	isPreemption := func(e *searchplan.Entry) bool { return e.Subject == searchplan.Place && e.Struck > 0 }
-	isVaried := len(c.Ledger.Where(isPreemption)) > 0 || c.Ledger != nil && c.Ledger.Explored > 0
+	isPreemption := func(e *searchplan.Entry) bool { return e.Subject == searchplan.CallSite && e.Injected > 0 }
+	isVaried := len(c.Plan.Where(isPreemption)) > 0 || c.Plan != nil && c.Plan.Explored > 0
 	w.AddIf(c.SeemsIdle() && !isVaried, rules.NoEvidence,
 		"The code sent no request and marked no work. Say what it must get to, with simtest.Sometimes and p.Reached.")
 	return w
@@ -57,7 +57,7 @@ func (c *Coverage) checksNothing() bool {
 	if !c.Service || !c.Code || !hasUnknownLock {
 		return false
 	}
-	isMarked := c.Marks.HasMarks() || plansWork(c.Ledger) || c.Locks.UsesHolds
+	isMarked := c.Marks.HasMarks() || plansWork(c.Plan) || c.Locks.UsesHolds
 	hasOwnChecks := len(c.Sometimes.Reached)+len(c.Assertions.Checks)+len(c.Repeat.Actions) > 0 ||
 		c.Sometimes.Undeclared != "" || c.Reach.ReadsStore
 	// A test that has failed in the negative control checks something, even if we cannot see what.

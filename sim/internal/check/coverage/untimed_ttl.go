@@ -29,7 +29,7 @@ func (c *Coverage) noteUntimedTTL(t Test, o *outcome.Outcome) {
 	lacksTTL := t.DrawnFrom != nil && !t.DrawnFrom.HasTTL
 	if lacksTTL && len(used) > 0 && !slices.Contains(used, time.Duration(o.Scenario.Lock.TTL)) {
 		c.untimedTTL = slices.Min(used)
-		if t.DemandsTTL {
+		if t.RequiresTTL {
 			c.Locks.untimedLease = max(c.Locks.untimedLease, ttlOfLongWork(o))
 		}
 	}
@@ -52,7 +52,7 @@ func ttlOfLongWork(o *outcome.Outcome) (long clock.Duration) {
 		case setsKey:
 			ttls[e.Client] = ttl
 			delete(answeredAt, e.Client)
-		case e.Kind == history.Granted, e.Kind == history.Heard && !isAnswered:
+		case e.Kind == history.Granted, e.Kind == history.Received && !isAnswered:
 			answeredAt[e.Client] = e.At
 		case (e.Kind == history.Left || event.IsUnfencedWrite(e)) && isAnswered && clock.Duration(e.At-from) > ttls[e.Client]/2:
 			long = max(long, ttls[e.Client])

@@ -22,7 +22,7 @@ func untriedDriftCaveat(m *searchplan.Margin) string {
 }
 
 // MayLoseToDrift reports whether some holder had a slow clock, and its deadline was not seen to follow that.
-func MayLoseToDrift(plan *searchplan.Ledger) bool {
+func MayLoseToDrift(plan *searchplan.Plan) bool {
 	return slices.ContainsFunc(measurementsOf(plan), func(e *searchplan.Entry) bool {
 		m := e.Margin
 		return m != nil && !m.FollowsClock && rateOf(&m.In, m.In.Clients[m.Holder]).Cmp(clock.Rate{}) < 0

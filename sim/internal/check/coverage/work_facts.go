@@ -76,14 +76,14 @@ func (w *markedWork) addWork(r run) {
 	}
 	isCounted := map[string]bool{} // a run counts once for a pattern, however many of its names it has reached
 	for _, name := range names {
-		pattern, facts := target.Family(name), byName[name]
+		pattern, facts := target.NamePattern(name), byName[name]
 		facts.Runs = oneIf(!isCounted[pattern])
 		isCounted[pattern] = true
 		w.Work.Add(pattern, facts)
 	}
 	if len(r.Accepted) > 0 {
 		for _, m := range Overlapping(r.Outcome, marks) {
-			w.Work.Add(target.Family(m.Name), WorkFacts{HasAcceptedOverlap: true})
+			w.Work.Add(target.NamePattern(m.Name), WorkFacts{HasAcceptedOverlap: true})
 		}
 	}
 }

@@ -21,7 +21,7 @@ import (
 // A workWarner has all that those warnings depend on.
 type workWarner struct {
 	table   workTable
-	plan    *searchplan.Ledger
+	plan    *searchplan.Plan
 	allowed rules.Allowances // by simtest.AllowWarnings
 
 	hasUsedStore     bool // the code has called a store or a fake, in which its lock may be
@@ -32,7 +32,7 @@ type workWarner struct {
 
 func newWorkWarner(c *Coverage) workWarner {
 	return workWarner{
-		table: newWorkTable(c), plan: c.Ledger, allowed: c.AllowedWarnings,
+		table: newWorkTable(c), plan: c.Plan, allowed: c.AllowedWarnings,
 		hasUsedStore: c.Reach.UsedStore != "", hasControlWarned: len(c.controlWarnings()) > 0,
 		explain: newMarginExplainer(c).withAdvice,
 	}
@@ -61,7 +61,7 @@ func (ww workWarner) ofMargin(r *workRow) (w Warnings) {
 	switch e := r.worst; r.margin {
 	case isNegative:
 		line := prose.If(r.line != "", " The work is at "+r.line+".")
-		advice := cmp.Or(negativeMarginAdvice(ww.plan, e, ""), DeadlineCure)
+		advice := cmp.Or(negativeMarginAdvice(ww.plan, e, ""), DeadlineAdvice)
 		w.addAbout(r.name, !r.hasAcceptedOverlap, rules.NegativeMargin,
 			"The drift margin is %s, so another client can get the lock before the holder's deadline. "+
 				"No run has failed by that, because the measurement uses pauses, which excuse an overlap.%s "+
@@ -78,7 +78,7 @@ func (ww workWarner) ofMargin(r *workRow) (w Warnings) {
 		w.addAbout(r.name, true, rules.NoDeadline,
 			"The work %q has no deadline%s: %s. Such a lock saves duplicate work, and guarantees nothing. "+
 				"To fix it, %s; or send a fencing token with each write.",
-			e.Name, afterRenewal(e), whyNoDeadline(e), DeadlineCure)
+			e.Name, afterRenewal(e), whyNoDeadline(e), DeadlineAdvice)
 	case isUnmeasured:
 		w.addAbout(r.name, r.warnsOfNoMargin, rules.NoMargin,
 			"The drift margin of %q could not be measured%s, so nothing shows that the work stops before its lease ends: %s.",

@@ -35,7 +35,7 @@ func disturbedCalls(o *outcome.Outcome, fateOf disturbance) []scenario.Aimed {
 	requests, seen := timeline.Of(h, nil), map[string]bool{}
 	for n := range h.Calls {
 		r := requests.Request(&h.Calls[n])
-		if r == nil || r.Struck || r.At > o.At() {
+		if r == nil || r.Injected || r.At > o.At() {
 			continue
 		}
 		for _, a := range fateOf(r) {

@@ -24,9 +24,9 @@ import (
 
 // A driftBound is the assumption that no clock drifts by more than some rate.
 type driftBound struct {
-	margins   *searchplan.Ledger // all that are known
-	hasSkew   bool               // the space has a Skew
-	isInSuite bool               // package simlock has made the space, so the user sets the drift in another way
+	margins   *searchplan.Plan // all that are known
+	hasSkew   bool             // the space has a Skew
+	isInSuite bool             // package simlock has made the space, so the user sets the drift in another way
 }
 
 // setter names a bound under which a failure vanishes, or returns "".

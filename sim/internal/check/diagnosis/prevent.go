@@ -46,7 +46,7 @@ func (d Diagnoser) setters(b *budget, o *outcome.Outcome, failing []scenario.Sce
 		{longerRecovery, nil, "make the code recover sooner, as with a shorter timeout, backoff or TTL"},
 	}
 	switch suite := d.judge.Config().Suite; {
-	case suite.LeaseCure != "": // the lock fails with exact clocks too
+	case suite.LeaseAdvice != "": // the lock fails with exact clocks too
 		return nil
 	case suite.IsSet: // its user can state nothing else
 		candidates = []candidate{drift}

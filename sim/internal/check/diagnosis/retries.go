@@ -68,7 +68,7 @@ func withLostRequest(o *outcome.Outcome, r *timeline.Request) scenario.Scenario 
 	h, sc := o.History, o.Scenario.Clone()
 	n := slices.Index(h.Calls, *r.Call)
 	lost := new(target.New(sc, h, n)).Aim(fault.LostRequest, 0)
-	for _, injected := range h.Strikes {
+	for _, injected := range h.Injections {
 		isSameCall := injected.On == lost.On && injected.Call == r.Name && injected.Key == r.Key && int64(injected.From) == r.At
 		if isSameCall && fault.Aimed(injected.Kind).Victim != fault.Caller {
 			sc.Aimed[injected.Index] = lost

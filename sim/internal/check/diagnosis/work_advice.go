@@ -87,7 +87,7 @@ func (w workAdviser) mainAdvice() []string {
 
 	// 1. A finding of the judge comes with its own advice.
 	if o.Kind == outcome.Found {
-		return []string{cmp.Or(judge.DeadlineAdvice(o), o.Finding.Cure)}
+		return []string{cmp.Or(judge.DeadlineAdvice(o), o.Finding.Advice)}
 	}
 
 	// 2. No allowance for drift helps a holder that is paused, or stuck in a call.

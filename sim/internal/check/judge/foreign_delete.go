@@ -35,7 +35,7 @@ type leaseKeys map[string][]string
 func (j Judge) foreignDelete(o *outcome.Outcome) []outcome.Finding {
 	h := o.History
 	held := map[int16]map[history.Text]string{} // by client: the keys that it has set and not deleted, each with its work
-	isFaultFree := o.HasOnlyAimedFaults() && len(h.Strikes) == 0
+	isFaultFree := o.HasOnlyAimedFaults() && len(h.Injections) == 0
 	var deletes []*history.Event
 	var works []string
 	for i := range h.All {
@@ -45,10 +45,10 @@ func (j Judge) foreignDelete(o *outcome.Outcome) []outcome.Finding {
 			var keys []string
 			for key, work := range held[e.Client] { // Deterministic: only the set of the keys is used
 				held[e.Client][key] = cmp.Or(work, event.WorkName(h, e))
-				keys = append(keys, target.Family(h.Text(key)))
+				keys = append(keys, target.NamePattern(h.Text(key)))
 			}
 			if isFaultFree {
-				j.narrowLeaseKeys(target.Family(event.WorkName(h, e)), keys)
+				j.narrowLeaseKeys(target.NamePattern(event.WorkName(h, e)), keys)
 			}
 		case e.Kind != history.Executed:
 		case e.Op == redlock.OpAcquire && e.Status == redlock.Done:
@@ -64,7 +64,7 @@ func (j Judge) foreignDelete(o *outcome.Outcome) []outcome.Finding {
 		}
 	}
 	for i, e := range deletes {
-		if keys, isKnown := j.leaseKeys[target.Family(works[i])]; !isKnown || slices.Contains(keys, target.Family(h.Text(e.Key))) {
+		if keys, isKnown := j.leaseKeys[target.NamePattern(works[i])]; !isKnown || slices.Contains(keys, target.NamePattern(h.Text(e.Key))) {
 			return []outcome.Finding{foreignDeleteAt(h, e, works[i])}
 		}
 	}
@@ -90,5 +90,5 @@ func foreignDeleteAt(h *history.History, e *history.Event, work string) outcome.
 	text := fmt.Sprintf("%s has deleted the key %q%s at %v, when it had the value of another client. The work %q rests on that key",
 		h.Scenario.Clients[e.Client].Name, h.Text(e.Key), prose.If(line != "", " ("+line+")"), time.Duration(e.At), work)
 	const advice = "store a random value in the key, and compare and delete it in one script"
-	return outcome.Finding{Name: rules.ForeignDelete, About: target.Family(work), Text: text, Cure: advice, At: e.At}
+	return outcome.Finding{Name: rules.ForeignDelete, About: target.NamePattern(work), Text: text, Advice: advice, At: e.At}
 }

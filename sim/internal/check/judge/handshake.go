@@ -32,7 +32,7 @@ func (n nearMiss) pausedAfterHandshake() (variants []scenario.Scenario) {
 		return nil
 	}
 	sc := o.Scenario.Clone()
-	for _, s := range o.History.Strikes {
+	for _, s := range o.History.Injections {
 		if s.Kind != fault.PauseBeforeReply || !event.IsOfLock(s.Call) {
 			continue
 		}
@@ -46,7 +46,7 @@ func (n nearMiss) pausedAfterHandshake() (variants []scenario.Scenario) {
 }
 
 // firstCommand returns the first Redis command that a fault's client has sent for its key since the injection, or nil.
-func firstCommand(h *history.History, s history.Strike) *history.Call {
+func firstCommand(h *history.History, s history.Injection) *history.Call {
 	i := slices.IndexFunc(h.Calls, func(c history.Call) bool {
 		isOfClient := h.Scenario.Clients[c.Client].Name == s.On
 		return isOfClient && c.IsCommand() && c.Key == s.Key && c.Step > s.Step

@@ -82,5 +82,5 @@ func stormOf(h *history.History, failures []*history.Call, within time.Duration)
 	}
 	text := fmt.Sprintf("%s has sent %.60q%s %d times within %v without waiting for a timer, and it has failed each time",
 		h.Scenario.Clients[last.Client].Name, last.Text, prose.If(line != "", " at "+line), stormRounds, within.Round(time.Millisecond))
-	return outcome.Finding{Name: rules.RetryStorm, Text: text, Cure: "back off after an error", At: last.At}
+	return outcome.Finding{Name: rules.RetryStorm, Text: text, Advice: "back off after an error", At: last.At}
 }

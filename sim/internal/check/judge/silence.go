@@ -57,8 +57,8 @@ func (j Judge) ExcusesSilence(o *outcome.Outcome) bool {
 		return true
 	}
 	where, advice := "when a connection went silent forever", ""
-	if o.History != nil && len(o.History.Strikes) > 0 {
-		where, advice = "when "+o.History.Strikes[len(o.History.Strikes)-1].Says(), DeadlineAdvice(o)
+	if o.History != nil && len(o.History.Injections) > 0 {
+		where, advice = "when "+o.History.Injections[len(o.History.Injections)-1].Says(), DeadlineAdvice(o)
 	}
 	text := "A run has failed: " + report.Title(o, where) + "."
 	if advice != "" {
@@ -151,7 +151,7 @@ func nameOfWait(o *outcome.Outcome) rules.Warning {
 	if saved := rules.Warning(o.Scenario.Service.FailsOn); saved == rules.StuckCall || saved == rules.SilentWait {
 		return saved
 	}
-	injections := o.History.Strikes
+	injections := o.History.Injections
 	isOnlySilence := len(injections) == 1 && injections[0].Call != scenario.CallSend && o.HasOnlyAimedFaults()
 	if isOnlySilence && !o.HasUnaskedSilence {
 		return rules.SilentWait

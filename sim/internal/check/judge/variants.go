@@ -46,11 +46,11 @@ func endedInRivalsWork(o *outcome.Outcome) (sc scenario.Scenario, ok bool) {
 		return sc, false
 	}
 	last := len(o.Scenario.Aimed) - 1
-	i := slices.IndexFunc(o.History.Strikes, func(s history.Strike) bool { return s.Index == last })
+	i := slices.IndexFunc(o.History.Injections, func(s history.Injection) bool { return s.Index == last })
 	if i < 0 {
 		return sc, false
 	}
-	held := o.History.Strikes[i]
+	held := o.History.Injections[i]
 	if held.Kind != scenario.PauseBefore && held.Kind != scenario.LateRequest {
 		return sc, false
 	}

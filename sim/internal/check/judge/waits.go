@@ -24,13 +24,13 @@ import (
 //	stuck-call      c1 still waits for the reply to its GET at …
 //	goroutine-leak  1761 goroutines of c1 have piled up at …, and are still there after 55m without faults
 //
-// A wait may just be long, as with a timeout of five minutes. So each finding has a LongestCalm, up to which the recovery
-// period is lengthened before the finding counts.
+// A wait may just be long, as with a timeout of five minutes. So each finding has a LongestRecovery, up to which the
+// recovery period is lengthened before the finding counts.
 
 // waitAt returns a finding about a goroutine that still waits at the end of the recovery period.
 func (j Judge) waitAt(o *outcome.Outcome, name rules.Warning, trace string) outcome.Finding {
 	line := callsite.InnermostLine(callsite.Parse(trace))
-	return outcome.Finding{Name: name, Line: line, Trace: trace, At: int64(o.Scenario.Until), LongestCalm: j.longestRecoveryFor(o)}
+	return outcome.Finding{Name: name, Line: line, Trace: trace, At: int64(o.Scenario.Until), LongestRecovery: j.longestRecoveryFor(o)}
 }
 
 // timeWithoutFaults says for how long a run has had no fault.
@@ -45,7 +45,7 @@ func (j Judge) stuckActions(o *outcome.Outcome) (all []outcome.Finding) {
 		f.About = a.Name
 		f.Text = fmt.Sprintf("%s has begun %s at %v, which has not returned after %s without faults. It waits at %s",
 			a.Process, action, a.Since, timeWithoutFaults(o), f.Line)
-		f.Cure = "look at what the other goroutines wait for, such as a mutex or a slot that an error path has not given back"
+		f.Advice = "look at what the other goroutines wait for, such as a mutex or a slot that an error path has not given back"
 		all = append(all, f)
 	}
 	return all
@@ -62,8 +62,8 @@ func (j Judge) stuckCall(o *outcome.Outcome) []outcome.Finding {
 	c := &o.History.Calls[waiting.Call]
 	client := o.Scenario.Clients[c.Client].Name
 	f := j.waitAt(o, nameOfWait(o), waiting.Trace)
-	f.Cure = DeadlineAdvice(o)
-	f.LongestCalm = longestRecoveryInSilence(o) // a short Recovery does not distinguish a long timeout from none
+	f.Advice = DeadlineAdvice(o)
+	f.LongestRecovery = longestRecoveryInSilence(o) // a short Recovery does not distinguish a long timeout from none
 	f.Text = fmt.Sprintf("%s still waits for the reply to its %s%s, after %s without other faults",
 		client, event.NameOf(c), prose.If(c.Site != "", " at "+c.Site), timeWithoutFaults(o))
 	if f.IsOnlyQuiet = c.Name == scenario.CallSend && !waiting.CallerReads; !f.IsOnlyQuiet {
@@ -80,7 +80,7 @@ func (j Judge) stuckCall(o *outcome.Outcome) []outcome.Finding {
 
 func makesRequestInRecovery(o *outcome.Outcome, client int) bool {
 	return slices.ContainsFunc(o.History.Calls, func(c history.Call) bool {
-		return c.Client == client && event.IsRequest(&c) && rules.CalmFrom(&o.Scenario) <= c.At && c.At < int64(o.Scenario.Until)
+		return c.Client == client && event.IsRequest(&c) && rules.RecoveryFrom(&o.Scenario) <= c.At && c.At < int64(o.Scenario.Until)
 	})
 }
 
@@ -100,12 +100,12 @@ func (j Judge) leaks(o *outcome.Outcome) (all []outcome.Finding) {
 			continue
 		}
 		f := j.waitAt(o, rules.GoroutineLeak, leak.Trace)
-		f.LongestCalm = max(f.LongestCalm, clock.Duration(fault.SilenceTimeout)/2) // a short Recovery makes a queue look like a leak
+		f.LongestRecovery = max(f.LongestRecovery, clock.Duration(fault.SilenceTimeout)/2) // a short Recovery makes a queue look like a leak
 		f.Text = fmt.Sprintf("%d goroutines of %s have piled up at %s, and are still there after %s without faults",
 			leak.Count, leak.Client, f.Line, timeWithoutFaults(o))
-		f.Cure = "end each goroutine when its work is over"
+		f.Advice = "end each goroutine when its work is over"
 		if leak.Sends {
-			f.Cure = adviceForSend
+			f.Advice = adviceForSend
 		}
 		all = append(all, f)
 	}

@@ -35,7 +35,7 @@ func firstOfEachKind(o *outcome.Outcome, is func(*history.Call) bool) (targets [
 	seen := map[target.CallID]bool{}
 	for i := range o.History.Calls {
 		c := &o.History.Calls[i]
-		id := target.IDOf(c, target.Family(c.Key), 0)
+		id := target.IDOf(c, target.NamePattern(c.Key), 0)
 		if c.At < int64(o.Scenario.Until) && is(c) && !seen[id] {
 			seen[id] = true
 			targets = append(targets, target.New(o.Scenario, o.History, i))

@@ -22,7 +22,7 @@ type claim struct {
 type tenure struct {
 	claim
 	from, to clock.Duration
-	ends     verdict.BlockEnd
+	ends     verdict.LifetimeEnd
 }
 
 // A change is the moment at which one server gets or loses a client's key.
@@ -30,13 +30,13 @@ type change struct {
 	claim
 	at   clock.Duration
 	by   int // 1 or -1
-	ends verdict.BlockEnd
+	ends verdict.LifetimeEnd
 }
 
 // tenuresOf returns the tenures of a run, in the order in which they begin.
 func tenuresOf(o *outcome.Outcome) (tenures []tenure) {
 	servers := map[string][]int{}
-	for _, b := range o.Verdict.Blocks {
+	for _, b := range o.Verdict.KeyLifetimes {
 		if !slices.Contains(servers[b.Key], b.Node) {
 			servers[b.Key] = append(servers[b.Key], b.Node)
 		}
@@ -63,7 +63,7 @@ func changesOf(o *outcome.Outcome) (changes []change) {
 	type value struct{ key, owner string }
 	h, setter := o.History, map[value]int{} // the latest, because all clients may use one owner value
 	events := h.All
-	for _, b := range o.Verdict.Blocks {
+	for _, b := range o.Verdict.KeyLifetimes {
 		for ; len(events) > 0 && events[0].At <= b.From; events = events[1:] {
 			e := &events[0]
 			if _, sets := target.LockTTL(e); sets && e.Op != lockop.OpChange {

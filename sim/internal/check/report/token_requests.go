@@ -24,7 +24,7 @@ func tokenRequests(o *outcome.Outcome, all *timeline.Timeline) []*timeline.Reque
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(all.Requests), func(r *timeline.Request) bool {
-		isHit := r.Struck && r.At <= o.At()
+		isHit := r.Injected && r.At <= o.At()
 		return r.IsQueued() || !isHit && !r.Checked && !slices.Contains(producers, r)
 	})
 }

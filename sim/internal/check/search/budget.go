@@ -69,8 +69,8 @@ func newLimits(now, timeout time.Time, given, toCleanUp time.Duration) (l TimeLi
 	return l
 }
 
-// A Wish is what the user has asked of a search.
-type Wish struct {
+// A BudgetOptions is what the user has asked of a search.
+type BudgetOptions struct {
 	Count    int // of random scenarios, if HasCount is true
 	HasCount bool
 	IsShort  bool          // go test has the flag -short
@@ -82,7 +82,7 @@ type Wish struct {
 }
 
 // NewBudget returns the budget of a whole search that begins now.
-func NewBudget(w Wish) Budget {
+func NewBudget(w BudgetOptions) Budget {
 	b := Budget{began: time.Now(), given: w.Time, count: defaultCount, least: coverage.EnoughRuns, cost: defaultCost}
 	if w.IsShort { // as rapid does
 		b.count, b.cost = defaultCount/5, defaultCost/5

@@ -67,7 +67,7 @@ func TestWhatEndsASearch(t *testing.T) {
 
 func TestProgressNamesItsStage(t *testing.T) {
 	r := &phases{Search: new(Search), budget: Budget{least: 100, early: 20}}
-	r.Coverage = coverage.Coverage{Aimed: 20, Ledger: &searchplan.Ledger{Entries: []*searchplan.Entry{
+	r.Coverage = coverage.Coverage{Aimed: 20, Plan: &searchplan.Plan{Entries: []*searchplan.Entry{
 		{State: searchplan.Tried}, {State: searchplan.Skipped}, {}, {}, {Subject: searchplan.Work, State: searchplan.Measured}, {Subject: searchplan.Work},
 	}}}
 	got := []progress.Stage{r.stage(), r.MarginStage()}
@@ -88,7 +88,7 @@ func TestProgressNamesItsStage(t *testing.T) {
 }
 
 func TestCostlyCodeGetsItsFewestScenarios(t *testing.T) {
-	for options, want := range map[Wish]int{{}: 20, {IsFull: true}: 100, {IsFull: true, IsShort: true}: 20} {
+	for options, want := range map[BudgetOptions]int{{}: 20, {IsFull: true}: 100, {IsFull: true, IsShort: true}: 20} {
 		drawn := 0
 		for NewBudget(options).stopDrawing(drawn, math.MaxInt, false) == notYet {
 			drawn++
@@ -102,7 +102,7 @@ func TestCostlyCodeGetsItsFewestScenarios(t *testing.T) {
 func TestShardsShareTheCost(t *testing.T) {
 	const costOfRun = 1000
 	drawnBy := func(shard job.Shard) (n int) {
-		for b := NewBudget(Wish{IsFull: true}).shareOf(shard); b.stopDrawing(n, n*costOfRun, false) == notYet; {
+		for b := NewBudget(BudgetOptions{IsFull: true}).shareOf(shard); b.stopDrawing(n, n*costOfRun, false) == notYet; {
 			n++
 		}
 		return n

@@ -65,7 +65,7 @@ func (s *Search) learnDates(o *outcome.Outcome) bool {
 		return false
 	}
 	s.calendar.isKnown = true
-	sc := s.CalmScenario(1, 2)
+	sc := s.FaultFreeScenario(1, 2)
 	for _, d := range s.appointments(sc, arith.UsualDate) {
 		if isNew := !slices.ContainsFunc(s.calendar.due, d.at.Equal); isNew {
 			if len(s.calendar.due) == mostDates || s.isFixedTTL(sc, d) || !s.recurs(sc, d) {
@@ -85,7 +85,7 @@ func (s *Search) fitLead() {
 	if len(s.calendar.due) == 0 {
 		return
 	}
-	sc := s.CalmScenario(1, 2)
+	sc := s.FaultFreeScenario(1, 2)
 	ttl := sc.Lock.TTL
 	for _, other := range s.scale.ttls {
 		ttl = min(ttl, clock.Duration(other))

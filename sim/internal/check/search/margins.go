@@ -42,7 +42,7 @@ func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
 	if len(margins) == 0 {
 		return nil, coverage.ErrNoWork
 	}
-	if least := s.Coverage.Ledger.Least(searchplan.Measured, searchplan.Skipped); failure != nil && (least == nil || least.Is >= 0) {
+	if least := s.Coverage.Plan.Least(searchplan.Measured, searchplan.Skipped); failure != nil && (least == nil || least.Is >= 0) {
 		reason := "the code has failed for another reason than drift" +
 			prose.If(!isInSuite, ", so run simtest.Check for a report") + ": " +
 			report.Title(failure, "in the measurement")
@@ -55,7 +55,7 @@ func (s *Search) Margins(goOn func() bool) ([]grid.Margin, error) {
 
 // Remeasure measures the margins of the same code and inputs in some space, with a search of its own. It returns nil if
 // that space has no margins, or if a failure has ended the measurement.
-func (s *Search) Remeasure(j judge.Judge, how judge.How, sp space.Space, goOn func() bool) *searchplan.Ledger {
+func (s *Search) Remeasure(j judge.Judge, how judge.How, sp space.Space, goOn func() bool) *searchplan.Plan {
 	var c Config
 	if s.aimed != nil { // the report of a saved failure must not depend on the seed
 		c = Config{Seed: s.config.Seed, Sequences: s.config.Sequences}
@@ -65,5 +65,5 @@ func (s *Search) Remeasure(j judge.Judge, how judge.How, sp space.Space, goOn fu
 	if !other.IsService() || other.Measure(goOn) != nil {
 		return nil
 	}
-	return other.Coverage.Ledger
+	return other.Coverage.Plan
 }

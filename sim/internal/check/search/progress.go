@@ -52,7 +52,7 @@ func isAboutMargin(e *searchplan.Entry) bool {
 
 // stageOf counts the entries of the search plan that belong to a stage.
 func (s *Search) stageOf(name string, belongs func(*searchplan.Entry) bool) progress.Stage {
-	own := searchplan.Ledger{Entries: s.Coverage.Ledger.Where(belongs)}
+	own := searchplan.Plan{Entries: s.Coverage.Plan.Where(belongs)}
 	done, all := own.Progress()
 	if all == 0 {
 		return progress.Stage{Text: "it runs the code without faults, to find its calls"}

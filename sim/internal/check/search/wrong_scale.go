@@ -21,7 +21,7 @@ func mayFailByScale(o *outcome.Outcome) bool {
 			return false
 		}
 	}
-	isAtEnd := o.At() >= min(rules.CalmFrom(&o.Scenario), int64(o.Scenario.Until))
+	isAtEnd := o.At() >= min(rules.RecoveryFrom(&o.Scenario), int64(o.Scenario.Until))
 	if isAtEnd || len(o.Verdict.Unmet) > 0 {
 		return true
 	}

@@ -97,7 +97,7 @@ func Isolation(sc *scenario.Scenario, client int, from, until clock.Duration, sp
 
 // FaultsEnd returns the time by which a fault should be over.
 func FaultsEnd(sc *scenario.Scenario) clock.Duration {
-	return clock.Duration(min(rules.CalmFrom(sc), int64(sc.Until)))
+	return clock.Duration(min(rules.RecoveryFrom(sc), int64(sc.Until)))
 }
 
 // HasRivals reports whether a scenario has several clients that are no hosts.

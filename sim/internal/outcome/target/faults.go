@@ -49,12 +49,12 @@ func TakesLock(h *history.History, c *history.Call) bool {
 
 // Reaimed returns variants of a scenario, of which h is the history. In each, one of the faults that were injected in an
 // earlier run is aimed at another call from the same lines. Later calls come first.
-func Reaimed(sc scenario.Scenario, h *history.History, earlier []history.Strike) (variants []scenario.Scenario) {
+func Reaimed(sc scenario.Scenario, h *history.History, earlier []history.Injection) (variants []scenario.Scenario) {
 	for n, c := range slices.Backward(h.Calls) {
 		for _, was := range earlier {
-			isHit := func(s history.Strike) bool { return s.Index == was.Index && int64(s.From) == c.At }
+			isHit := func(s history.Injection) bool { return s.Index == was.Index && int64(s.From) == c.At }
 			isAlike := c.Name == was.Call && c.Site+c.Trip.Callers == was.Site && sc.Clients[c.Client].Name == was.On
-			if !isAlike || slices.ContainsFunc(h.Strikes, isHit) || c.At+int64(was.For) >= int64(FaultsEnd(&sc)) {
+			if !isAlike || slices.ContainsFunc(h.Injections, isHit) || c.At+int64(was.For) >= int64(FaultsEnd(&sc)) {
 				continue
 			}
 			variant := sc.Clone()

@@ -18,8 +18,8 @@ type Work struct {
 	IsSection bool
 }
 
-// Family returns the work without the numbers in its name.
-func (w Work) Family() Work { return Work{Family(w.Name), w.IsSection} }
+// Pattern returns the work without the numbers in its name.
+func (w Work) Pattern() Work { return Work{NamePattern(w.Name), w.IsSection} }
 
 // A WorkKind is the work with one name. It also stands for what the same lines mark with a name that has the same
 // NamePattern, as "job-7" does for "job-8", because the numbers may differ from run to run.
@@ -32,7 +32,7 @@ type WorkKind struct {
 // Has reports whether a mark is of this kind.
 func (k WorkKind) Has(w Mark) bool {
 	isSameCode := w.Stack == k.Stack || w.Stack == 0 || k.Stack == 0
-	return w.Work == k.Work || isSameCode && !k.IsExact && w.Family() == k.Family()
+	return w.Work == k.Work || isSameCode && !k.IsExact && w.Pattern() == k.Pattern()
 }
 
 // A Mark is the entry into a section, or a write.

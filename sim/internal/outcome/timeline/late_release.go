@@ -13,7 +13,7 @@ import (
 // LateRelease describes the release that has deleted a key of a lease while its holder still relied on that key. That
 // happens to a lock which uses one owner value for several attempts. It returns "" if the key lifetime has ended in another
 // way.
-func LateRelease(h *history.History, l verdict.Lease, b verdict.Block) string {
+func LateRelease(h *history.History, l verdict.Lease, b verdict.KeyLifetime) string {
 	if b.Ends != verdict.Freed || b.Owner != l.Owner || b.To >= l.TrustEnds {
 		return ""
 	}

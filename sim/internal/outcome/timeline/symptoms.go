@@ -23,7 +23,7 @@ type Symptoms struct {
 // Symptoms returns those of the first few calls that a fault has hit or made fail, and of the first faults of clients.
 func (c *Timeline) Symptoms() (s Symptoms) {
 	const most = 3
-	isHit := func(r *Request) bool { return r.Struck }
+	isHit := func(r *Request) bool { return r.Injected }
 	hasFailed := func(r *Request) bool { return r.Trip.Error != "" || r.Result == history.Postponed && r.Script == "" }
 	disturbed := c.Decisive(most, isHit)
 	if len(disturbed) == 0 {

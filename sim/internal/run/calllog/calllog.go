@@ -47,8 +47,8 @@ func (l *Log) AddCall(stack int) { l.ofCalls = append(l.ofCalls, stack) }
 // StackOfCall returns the stack of the nth call of the history.
 func (l *Log) StackOfCall(n int) int { return l.ofCalls[n] }
 
-// AddStrike notes the stack of the next injected fault of the history.
-func (l *Log) AddStrike(stack int) { l.ofInjections = append(l.ofInjections, stack) }
+// AddInjection notes the stack of the next injected fault of the history.
+func (l *Log) AddInjection(stack int) { l.ofInjections = append(l.ofInjections, stack) }
 
 // AddTraces notes the stack traces of all goroutines at the last injected fault. See callsite.OfRequest.
 func (l *Log) AddTraces(traces []string) {
@@ -114,13 +114,13 @@ func (l *Log) Locate(h *history.History, noted *notes.Notes) {
 	}
 	for i, n := range l.ofInjections {
 		if n != NoStack {
-			h.Strikes[i].Site, h.Strikes[i].In = l.lines[n]+l.ledBy[n], l.functions[n]
+			h.Injections[i].Site, h.Injections[i].In = l.lines[n]+l.ledBy[n], l.functions[n]
 		}
 	}
-	for i := range h.Strikes {
+	for i := range h.Injections {
 		if stacks := l.goroutines[i]; stacks != nil {
 			frames := callsite.OfRequest(stacks)
-			h.Strikes[i].Site = callsite.Line(frames) + callsite.Callers(frames)
+			h.Injections[i].Site = callsite.Line(frames) + callsite.Callers(frames)
 		}
 	}
 }

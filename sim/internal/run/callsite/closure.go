@@ -23,4 +23,4 @@ func (f Frame) stableName() string {
 }
 
 // IsIn reports whether the key of a fault names the place's function. Older scenario files have the compiler's name of a closure.
-func (p Place) IsIn(key string) bool { return key == p.Function || key == p.symbol }
+func (p Site) IsIn(key string) bool { return key == p.Function || key == p.symbol }

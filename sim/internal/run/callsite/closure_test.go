@@ -13,9 +13,9 @@ func TestNameOfClosureSurvivesInlining(t *testing.T) {
 		"shop.Notify.func1.(*Box).sender.func3.func4": "once_test.go:sender.func",
 		"shop.Notify.func1.sender.1":                  "once_test.go:sender.func",
 	} {
-		place := placeOf([]Frame{{symbol, "/src/once_test.go", 7}})
-		if place.Function != want || !place.IsIn(want) || !place.IsIn(symbol) || place.IsIn("shop.Notify") {
-			t.Errorf("%s has the place %+v, want %s", symbol, place, want)
+		site := siteOf([]Frame{{symbol, "/src/once_test.go", 7}})
+		if site.Function != want || !site.IsIn(want) || !site.IsIn(symbol) || site.IsIn("shop.Notify") {
+			t.Errorf("%s has the place %+v, want %s", symbol, site, want)
 		}
 	}
 }

@@ -3,7 +3,7 @@ package callsite
 // A Point is a call site, and what the code does there.
 type Point struct {
 	Call string // fault.AtClock or fault.AtMutex
-	Place
+	Site
 }
 
 // A Watcher decides what happens where the code of a machine reads the clock or locks a mutex.
@@ -11,8 +11,8 @@ type Watcher interface {
 	// IsActive reports whether it wants to be notified of the call sites of a kind of call now.
 	IsActive(call string) bool
 
-	// Place returns that of the caller, which a hook of the runtime has called.
-	Place() Place
+	// Site returns that of the caller, which a hook of the runtime has called.
+	Site() Site
 
 	// Preempts is notified of a call site at which the caller can be preempted. Contended means that others can run already.
 	Preempts(at Point, contended bool) bool

@@ -19,7 +19,7 @@ type aimedFailover struct {
 
 // awaitFailover lets the failover that has hit the client last wait for a reply.
 func (c *Client) awaitFailover(reply network.Message) {
-	for _, s := range slices.Backward(c.cluster.History.Strikes) {
+	for _, s := range slices.Backward(c.cluster.History.Injections) {
 		if s.Kind == fault.FailoverAfter && s.On == c.Conf.Name {
 			c.cluster.failovers = append(c.cluster.failovers, aimedFailover{reply, s.For})
 			return
@@ -37,7 +37,7 @@ func (c *Cluster) failOverAfter(sent network.Message) {
 	after, server := c.failovers[i].after, c.Servers[sent.Node].real
 	c.failovers = slices.Delete(c.failovers, i, i+1)
 	at := c.Now + int64(after)
-	if at >= rules.CalmFrom(&c.Scenario) || c.Servers[server].Down.Contains(at) {
+	if at >= rules.RecoveryFrom(&c.Scenario) || c.Servers[server].Down.Contains(at) {
 		return
 	}
 	f := scenario.Fault{Kind: fault.Failover, On: c.Scenario.Nodes[server].Name, At: clock.Duration(at), By: after + 1}

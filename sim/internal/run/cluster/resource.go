@@ -13,7 +13,7 @@ import (
 //	1s   c1 sends a write with fencing token 7, which is delayed by 12s      Client.Write, event Wrote
 //	12s  c2 sends a write with token 8, and the resource accepts it          store, event Stored
 //	13s  the write of c1 arrives. A fenced resource refuses it, since 7 < 8  store, event Stored
-//	13s  the refusal reaches c1                                              confirm, event Heard
+//	13s  the refusal reaches c1                                              confirm, event Received
 
 // A write is on its way to a resource, or its answer is on the way back.
 type write struct {
@@ -85,7 +85,7 @@ func (c *Cluster) store(id int32) {
 // confirm gives the client the answer to its write.
 func (c *Cluster) confirm(id int32) {
 	w := &c.writes[id]
-	received := w.event(history.Heard)
+	received := w.event(history.Received)
 	c.Note(&received)
 	w.answered(w.status)
 }

@@ -101,6 +101,6 @@ func spare(sc *scenario.Scenario, user *scenario.Client) {
 		return f.On == user.Name && f.Kind != fault.Reset
 	})
 	sc.Aimed = slices.DeleteFunc(slices.Clone(sc.Aimed), func(a scenario.Aimed) bool {
-		return a.On == user.Name && fault.Aimed(a.Kind).StrikesProgram()
+		return a.On == user.Name && fault.Aimed(a.Kind).HitsProgram()
 	})
 }

@@ -11,8 +11,8 @@ type Suite struct {
 	// IsNews, unless nil, reports whether the suite has not yet printed a notice of some name.
 	IsNews func(name string) bool
 
-	// LeaseCure, unless it is "", takes the place of the advice that follows from a measured margin.
-	LeaseCure string
+	// LeaseAdvice, unless it is "", takes the place of the advice that follows from a measured margin.
+	LeaseAdvice string
 
 	// Scenarios is the most random scenarios that the search tries. 0 means the usual number.
 	Scenarios int

@@ -15,7 +15,7 @@ type Message struct {
 
 const (
 	ofMessage kinds = 1<<history.Sent | 1<<history.Executed | 1<<history.Dropped | 1<<history.Answered |
-		1<<history.Heard | 1<<history.GaveUp | 1<<history.Wrote | 1<<history.Stored
+		1<<history.Received | 1<<history.GaveUp | 1<<history.Wrote | 1<<history.Stored
 	departures kinds = 1<<history.Sent | 1<<history.Answered | 1<<history.Wrote | 1<<history.Carried
 )
 

@@ -44,8 +44,9 @@ const (
 	Postponed // NOSCRIPT, or an error that a fault of the scenario has caused
 )
 
-// A Strike is an aimed fault that the run has injected. In the history's Scenario it has become an ordinary fault, or rules.
-type Strike struct {
+// A Injection is an aimed fault that the run has injected. In the history's Scenario it has become an ordinary fault, or
+// rules.
+type Injection struct {
 	scenario.Aimed     // with the name, key and site of the call, and its time as From
 	Index          int // among the aimed faults of the scenario that was run
 	Step           int // the last event before it

@@ -42,7 +42,7 @@ const (
 	Executed                        // a node executed request Nth of a client; Op, Key, Owner, Status; Value: the millisecond at which the key expires, or 0; Note: why a release was none
 	Dropped                         // a node was down and did not execute request Nth; Value: when the client learns that, 0 for never
 	Answered                        // a node replied to request Nth; Value: when the reply arrives, or LostOnWay
-	Heard                           // a client received the reply to request Nth; Op, Status
+	Received                        // a client received the reply to request Nth; Op, Status
 	GaveUp                          // a client's connection gave up waiting for the reply to request Nth
 	Granted                         // Acquire succeeded; Key, Owner; Value: the reading until which the holder trusts the lock; Status: Done for a redlock that the code has made itself, if it is recognised or fenced
 	Refused                         // Acquire failed; Key, Note; Value: a Refusal

@@ -17,11 +17,11 @@ type History struct {
 	Most     int      // how many events it may have; 0 for any number
 	Full     bool     // there were more events
 
-	Calls   []Call // in the order of their steps; none if the clients ran steps
-	Gaps    []Gap
-	Strikes []Strike
+	Calls      []Call // in the order of their steps; none if the clients ran steps
+	Gaps       []Gap
+	Injections []Injection
 
-	Injected int // how many faults at the end of the Scenario's come from Strikes
+	Injected int // how many faults at the end of the Scenario's come from Injections
 
 	Logs     []Log
 	LogsLost int // how many came before those

@@ -49,7 +49,7 @@ func (f *aimedFault) matches(w *world.World, c *history.Call) bool {
 		return false
 	}
 	hasBegun := int64(f.From) <= w.Now
-	endsBeforeRecovery := w.Now+int64(f.For) < rules.CalmFrom(&w.Scenario)
+	endsBeforeRecovery := w.Now+int64(f.For) < rules.RecoveryFrom(&w.Scenario)
 	// Without Every, a fault is injected at one instant only. It may hit several calls then, such as one to each server.
 	isSpent := f.wasInjected() && f.injectedAt != w.Now && !f.Every
 	return hasBegun && endsBeforeRecovery && !isSpent
@@ -83,13 +83,13 @@ func (f *aimedFault) record(w *world.World, c *history.Call, stack int) {
 	}
 	w.Cluster.Break().Pass(debugger.FirstFault)
 
-	injection := history.Strike{Aimed: f.Aimed, Index: f.position, Step: w.History.Len()}
+	injection := history.Injection{Aimed: f.Aimed, Index: f.position, Step: w.History.Len()}
 	injection.Call, injection.Key, injection.Site, injection.From = c.Name, c.Key, c.Site, clock.Duration(w.Now)
-	w.History.Strikes = append(w.History.Strikes, injection)
+	w.History.Injections = append(w.History.Injections, injection)
 	if c.Trip.IsMail { // a message of sim.Mailbox has the stack of the code that has sent it
 		stack = c.Trip.Mail.Stack
 	}
-	w.CallLog.AddStrike(stack)
+	w.CallLog.AddInjection(stack)
 
 	// The stacks of this moment help a report only if the caller's own goroutine is running.
 	inOtherGoroutine := f.kind.InCode() || f.kind.Victim == fault.Commit || c.Trip.IsMail

@@ -46,7 +46,7 @@ func newFaultIndex(faults []aimedFault) (x faultIndex) {
 	x.groups = map[callPattern][]*faultGroup{}
 	for i := range faults {
 		a := &faults[i]
-		if !a.kind.StrikesAsSent() {
+		if !a.kind.HitsAsSent() {
 			x.others = append(x.others, a)
 			continue
 		}

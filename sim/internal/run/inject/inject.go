@@ -29,10 +29,10 @@ import (
 
 // An Injector has the state of a world's aimed faults.
 type Injector struct {
-	world  *world.World    // the simulation: its time, its machines, and the history that it records
-	faults []aimedFault    // in the order of the scenario
-	index  faultIndex      // finds the faults that wait for a call. Its list "others" has those that are injected elsewhere
-	sites  callsite.Places // a cache of call sites for points.go, which outlasts a run
+	world  *world.World   // the simulation: its time, its machines, and the history that it records
+	faults []aimedFault   // in the order of the scenario
+	index  faultIndex     // finds the faults that wait for a call. Its list "others" has those that are injected elsewhere
+	sites  callsite.Sites // a cache of call sites for points.go, which outlasts a run
 }
 
 // New returns the Injector for a world.

@@ -71,7 +71,7 @@ func (in *Injector) Watcher(c *cluster.Client) callsite.Watcher {
 
 // IsActive reports whether the scheduler must ask about a call. Finding the point of a call takes a stack trace.
 func (x *watcher) IsActive(call string) bool {
-	if x.world.IsOver() || x.world.Now >= rules.CalmFrom(&x.world.Scenario) {
+	if x.world.IsOver() || x.world.Now >= rules.RecoveryFrom(&x.world.Scenario) {
 		return false
 	}
 	if x.world.Mode().Survey {
@@ -82,8 +82,8 @@ func (x *watcher) IsActive(call string) bool {
 	})
 }
 
-// Place returns the call site at which the scheduler has been entered.
-func (x *watcher) Place() callsite.Place { return x.injector.sites.OfHook() }
+// Site returns the call site at which the scheduler has been entered.
+func (x *watcher) Site() callsite.Site { return x.injector.sites.OfHook() }
 
 // isDue reports whether a fault waits for a point now. A preemption happens once, but a clock goes on ticking.
 func (x *watcher) isDue(f *aimedFault) bool {
@@ -133,7 +133,7 @@ func (x *watcher) Ticks(at callsite.Point) (ticks bool) {
 
 // recordInjection adds each visit that a fault hits to the notes, and the first one to the history.
 func (x *watcher) recordInjection(f *aimedFault, visit notes.Visit) {
-	x.world.Rules().Output.Notes.AddStruck(f.position, visit)
+	x.world.Rules().Output.Notes.AddInjected(f.position, visit)
 	if f.wasInjected() {
 		return
 	}

@@ -33,7 +33,7 @@ func (s *Source) mixOf(names []string) mix {
 	m := mix{longest: 16, pace: clock.Duration(paces[below("pace", len(paces))])}
 	if m.mean = int64(s.sc.Inputs.Steps); m.mean > 0 {
 		const meansToFit = 4
-		faultsEnd := min(rules.CalmFrom(s.sc), int64(s.sc.Until))
+		faultsEnd := min(rules.RecoveryFrom(s.sc), int64(s.sc.Until))
 		m.pace = min(m.pace, clock.Duration(time.Duration(faultsEnd/(2*meansToFit*m.mean)).Truncate(time.Millisecond)))
 		if below("even", 2) == 0 { // as in rapid
 			form = all

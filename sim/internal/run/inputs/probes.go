@@ -8,8 +8,8 @@ import (
 
 // This file has the probes: calls of an action in the recovery period, which show whether the service works again.
 
-// Told is what became of an action, as far as its calls in the history do not show that.
-type Told struct {
+// Result is what became of an action, as far as its calls in the history do not show that.
+type Result struct {
 	HasFailedDial bool
 
 	// These describe the last call that it has given to package sim/model.

@@ -23,7 +23,7 @@ type Step struct {
 	Began, Ended clock.Duration // true time
 	IsSkipped    bool           // the action has said that it does not apply
 	Round        int            // of a probe, from 1; 0: the step is no probe
-	Told         Told
+	Result       Result
 
 	source   *Source
 	sequence *entry

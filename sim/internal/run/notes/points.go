@@ -31,13 +31,13 @@ func (n *Notes) AddContended(v Visit) {
 	}
 }
 
-// AddStruck notes where an aimed fault has hit the code, once for each function.
-func (n *Notes) AddStruck(aimed int, v Visit) {
-	if n == nil || slices.ContainsFunc(n.Struck[aimed], func(other Visit) bool { return other.Function == v.Function }) {
+// AddInjected notes where an aimed fault has hit the code, once for each function.
+func (n *Notes) AddInjected(aimed int, v Visit) {
+	if n == nil || slices.ContainsFunc(n.Injected[aimed], func(other Visit) bool { return other.Function == v.Function }) {
 		return
 	}
-	if n.Struck == nil {
-		n.Struck = map[int][]Visit{}
+	if n.Injected == nil {
+		n.Injected = map[int][]Visit{}
 	}
-	n.Struck[aimed] = append(n.Struck[aimed], v)
+	n.Injected[aimed] = append(n.Injected[aimed], v)
 }

@@ -58,9 +58,9 @@ func (p *Process) NoteModelUse(use notes.ModelUse) {
 	action := ""
 	if step := w.inputs.StepOfCaller(); step != nil {
 		action = step.Name
-		if told := &step.Told; use.Calls > 0 {
-			told.IsUnknown, told.IsRefused = use.Unknown > 0, use.Refused > 0
-			told.IsDone = !told.IsUnknown && !told.IsRefused
+		if result := &step.Result; use.Calls > 0 {
+			result.IsUnknown, result.IsRefused = use.Unknown > 0, use.Refused > 0
+			result.IsDone = !result.IsUnknown && !result.IsRefused
 		}
 	}
 	w.rules.Output.Notes.Model.Add(action, use)

@@ -90,7 +90,7 @@ func (w *World) Quit(c *cluster.Client, exit Exit) {
 		if exit.Failed {
 			w.rules.Output.Notes.AddExit(c.ID, exit.How)
 		}
-		program.restart = supervisor.restart(c.ID, program.began, w.Now, rules.CalmFrom(&w.Scenario))
+		program.restart = supervisor.restart(c.ID, program.began, w.Now, rules.RecoveryFrom(&w.Scenario))
 	}
 	w.exit(c, history.Event{Kind: history.Ended, Value: 1, Note: w.History.Number("its program " + exit.How)})
 }

@@ -46,7 +46,7 @@ func (p process) noteDial(s *socket) {
 // noteFailedDial tells the action of the calling goroutine, because a dial that fails leaves no call in the history.
 func (p process) noteFailedDial() {
 	if p.action.IsRunning() {
-		p.action.Told.HasFailedDial = true
+		p.action.Result.HasFailedDial = true
 	}
 }
 

@@ -27,7 +27,7 @@ const fewestLeaked = 3
 
 // Leaks implements world.MachineDriver.
 func (d *machineDriver) Leaks() (leaks []notes.Leak) {
-	recoveryFrom := rules.CalmFrom(&d.w.Scenario)
+	recoveryFrom := rules.RecoveryFrom(&d.w.Scenario)
 	p := pileFinder{quarter: recoveryFrom + (d.Now()-recoveryFrom)/4, half: recoveryFrom + (d.Now()-recoveryFrom)/2}
 	leaksAmong := p.leaksAmong
 	if d.w.Rules().IsEndless != nil {

@@ -98,8 +98,8 @@ func TestNoFalseRace(t *testing.T) {
 				if err != nil {
 					t.Fatal(aimed, err)
 				}
-				if made.Load() < 2 || (aimed != "" && len(h.Strikes) < 3) {
-					t.Errorf("%q: only %d calls and %d aimed faults", aimed, made.Load(), len(h.Strikes))
+				if made.Load() < 2 || (aimed != "" && len(h.Injections) < 3) {
+					t.Errorf("%q: only %d calls and %d aimed faults", aimed, made.Load(), len(h.Injections))
 				}
 			}
 		})

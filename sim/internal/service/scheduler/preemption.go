@@ -34,7 +34,7 @@ func (m *Machine) watches(call string) bool {
 // PreemptsAtMutex implements hooks.System.
 func (sys *system) PreemptsAtMutex() bool {
 	m := sys.machine
-	return m.watches(fault.AtMutex) && m.preempts(callsite.Point{Call: fault.AtMutex, Place: m.Watcher.Place()})
+	return m.watches(fault.AtMutex) && m.preempts(callsite.Point{Call: fault.AtMutex, Site: m.Watcher.Site()})
 }
 
 // preempts reports whether the caller is to park.

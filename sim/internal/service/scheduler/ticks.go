@@ -35,7 +35,7 @@ func (sys *system) ReadsClock(holdsMutex bool) (ahead int64, preempts bool) {
 	if !watches && m.ticks.ahead == 0 {
 		return 0, false
 	}
-	at := callsite.Point{Call: fault.AtClock, Place: m.Watcher.Place()}
+	at := callsite.Point{Call: fault.AtClock, Site: m.Watcher.Site()}
 	switch {
 	case at.Owner == callsite.Driftlock:
 		return 0, false

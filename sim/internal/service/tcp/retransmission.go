@@ -28,7 +28,7 @@ func (g *segment) retry() {
 	}
 	s, c := g.from, g.from.network.cluster
 	at := s.Client.After(c.Now, min(wait<<g.tries, longestRetry))
-	if recoveryFrom := rules.CalmFrom(&c.Scenario); c.Now < recoveryFrom {
+	if recoveryFrom := rules.RecoveryFrom(&c.Scenario); c.Now < recoveryFrom {
 		at = min(at, recoveryFrom)
 	}
 	c.Schedule(at, func() {

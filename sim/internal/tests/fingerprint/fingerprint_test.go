@@ -107,11 +107,11 @@ var places = regexp.MustCompile(`([^\s(]*/)?(\w+\.go):\d+`)
 // withoutLines drops folders and line numbers, so an edit of one workload leaves the fingerprints of the others alone.
 func withoutLines(text string) string { return places.ReplaceAllString(text, "$2") }
 
-// ledgerText has a line for each entry about work, and one for all faults at each other target.
-func ledgerText(l *searchplan.Ledger) string {
+// planText has a line for each entry about work, and one for all faults at each other target.
+func planText(plan *searchplan.Plan) string {
 	var lines []string
 	faults := map[string][]string{}
-	for _, e := range l.Where(func(*searchplan.Entry) bool { return true }) {
+	for _, e := range plan.Where(func(*searchplan.Entry) bool { return true }) {
 		name := withoutLines(strings.TrimSpace(e.Name + " " + e.Renewal))
 		if e.Subject == searchplan.Work {
 			lines = append(lines, fmt.Sprintf("work %s: %s\n", name, ending(e)))

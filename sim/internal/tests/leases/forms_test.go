@@ -114,11 +114,11 @@ func TestMarginOfEachForm(t *testing.T) {
 				at, options = placeNamed("host"), []sim.Option{simtest.HTTPHost("leases", lateGrantor)}
 			}
 			pr.MeetsRefuter = meetsRefuter(seed)
-			ledger, failure := measure(t, pr, at, options)
+			plan, failure := measure(t, pr, at, options)
 			if failure != nil {
 				t.Fatalf("%+v\n%s", pr, report.Of(failure, "in the margin's search", nil))
 			}
-			compare(t, pr, at, ledger)
+			compare(t, pr, at, plan)
 		})
 	}
 }
@@ -131,8 +131,8 @@ func TestWaitThatUsesUpTheTimeout(t *testing.T) {
 		Waits: true, Timeout: 1200 * time.Millisecond, FromReply: true,
 	}}}
 	at := placeNamed("host")
-	ledger, _ := measure(t, pr, at, []sim.Option{simtest.HTTPHost("leases", lateGrantor)})
-	compare(t, pr, at, ledger)
+	plan, _ := measure(t, pr, at, []sim.Option{simtest.HTTPHost("leases", lateGrantor)})
+	compare(t, pr, at, plan)
 }
 
 // A candidate takes over when the version of the lease has not changed for 10 s on its own clock. It counts from before the

@@ -93,11 +93,11 @@ func TestMarginOfAJob(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			pr, at := programWithJob(jobKinds[seed%len(jobKinds)]).Example(seed), alone[seed%len(alone)]
 			pr.MeetsRefuter = meetsRefuter(seed)
-			ledger, failure := measure(t, pr, at, at.optionsFor(t))
+			plan, failure := measure(t, pr, at, at.optionsFor(t))
 			if failure != nil {
 				t.Fatalf("%+v\n%s", pr, report.Of(failure, "in the margin's search", nil))
 			}
-			compare(t, pr, at, ledger)
+			compare(t, pr, at, plan)
 		})
 	}
 }

@@ -161,7 +161,7 @@ func (pr program) workload(at place) sim.Workload {
 }
 
 // measure returns the search plan of the margin's search, and its failure, if any.
-func measure(t *testing.T, pr program, at place, options []sim.Option) (*searchplan.Ledger, *outcome.Outcome) {
+func measure(t *testing.T, pr program, at place, options []sim.Option) (*searchplan.Plan, *outcome.Outcome) {
 	// Some leases lack a margin. And a write is blamed on any section that its client is in, also one of another lease.
 	options = append(options, simtest.Accept("two-holders"), simtest.Accept("lost-update"), simtest.Accept("stale-write"))
 	options = append(options, pr.Form.options()...)
@@ -179,7 +179,7 @@ func measure(t *testing.T, pr program, at place, options []sim.Option) (*searchp
 	if failure == nil && pr.MeetsRefuter {
 		failure = s.Deepen(func() bool { return true })
 	}
-	return s.Coverage.Ledger, failure
+	return s.Coverage.Plan, failure
 }
 
 // meetsRefuter chooses some programs of each place and form, because the refuter costs several times as much as a measurement.
@@ -216,11 +216,11 @@ func TestMarginIsTheArithmetic(t *testing.T) {
 				t.Run(fmt.Sprint(seed), func(t *testing.T) {
 					pr := programs.Example(seed)
 					pr.MeetsRefuter = meetsRefuter(seed)
-					ledger, failure := measure(t, pr, at, options)
+					plan, failure := measure(t, pr, at, options)
 					if failure != nil {
 						t.Fatalf("%+v\n%s", pr, report.Of(failure, "in the margin's search", nil))
 					}
-					compare(t, pr, at, ledger)
+					compare(t, pr, at, plan)
 				})
 			}
 		})
@@ -239,8 +239,8 @@ func TestLeaseAmongOthers(t *testing.T) {
 	}
 	pr.Leases[0].Prepares = 200 * time.Millisecond
 	at := placeNamed("host")
-	ledger, _ := measure(t, pr, at, at.optionsFor(t))
-	compare(t, pr, at, ledger)
+	plan, _ := measure(t, pr, at, at.optionsFor(t))
+	compare(t, pr, at, plan)
 }
 
 // The holder counts from a reply that is much older than what is left of the lease when its work begins.
@@ -251,15 +251,15 @@ func TestLeaseThatIsNearlyOver(t *testing.T) {
 		Timeout: 1500 * time.Millisecond, FromReply: true, After: true, FirstPrepares: 25 * time.Second,
 	}}}
 	at := placeNamed("host") // of a key, the search would know the TTL
-	ledger, _ := measure(t, pr, at, at.optionsFor(t))
-	compare(t, pr, at, ledger)
+	plan, _ := measure(t, pr, at, at.optionsFor(t))
+	compare(t, pr, at, plan)
 }
 
 // compare holds the margin of each lease against the arithmetic. Exactly the exceptions must be without one.
-func compare(t *testing.T, pr program, at place, all *searchplan.Ledger) {
+func compare(t *testing.T, pr program, at place, all *searchplan.Plan) {
 	drift := float64(pr.Drift/clock.PPM) / 1e6
 	for _, l := range pr.Leases {
-		own := searchplan.Ledger{Entries: all.Where(func(e *searchplan.Entry) bool { return e.Name == l.Name })}
+		own := searchplan.Plan{Entries: all.Where(func(e *searchplan.Entry) bool { return e.Name == l.Name })}
 		got, want := own.Least(searchplan.Measured), l.margin(1-drift, 1+drift, at.waits)
 		name, reason := t.Name()+" "+l.Name, searchplan.OK
 		if unmeasured := own.Unmeasured(); len(unmeasured) > 0 {
@@ -267,11 +267,11 @@ func compare(t *testing.T, pr program, at place, all *searchplan.Ledger) {
 		}
 		switch {
 		case reason != exceptions[name]:
-			shown := coverage.Coverage{Ledger: &own}
+			shown := coverage.Coverage{Plan: &own}
 			t.Errorf("%q has searchplan.Reason %d, and the exceptions say %d: %v\nof %+v", name, reason, exceptions[name], shown.Margins(), pr)
 		case reason != searchplan.OK:
 		case got == nil:
-			t.Errorf("%s is not in the ledger\nof %+v", l.Name, pr)
+			t.Errorf("%s is not in the plan\nof %+v", l.Name, pr)
 		case (got.Rounded() - tooLarge[name] - want).Abs() > tolerance:
 			t.Errorf("the margin of %s is %v, and not %v\nof %+v", l.Name, want, got.Rounded(), pr)
 		}

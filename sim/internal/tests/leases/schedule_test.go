@@ -177,11 +177,11 @@ func TestScheduleInEachVariant(t *testing.T) {
 					clients := 2 + seed/5%2
 					at.space = at.space.Clients(clients, clients)
 					variant.apply(&pr.Leases[0], &at)
-					ledger, failure := measure(t, pr, at, []sim.Option{simtest.HTTPHost("leases", versionedGrantor)})
+					plan, failure := measure(t, pr, at, []sim.Option{simtest.HTTPHost("leases", versionedGrantor)})
 					if failure != nil {
 						t.Fatalf("%+v\n%s", pr, report.Of(failure, "in the margin's search", nil))
 					}
-					compare(t, pr, at, ledger)
+					compare(t, pr, at, plan)
 				})
 			}
 		})

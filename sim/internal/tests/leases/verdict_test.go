@@ -234,7 +234,7 @@ func TestVerdictSurvivesWhatShouldNotMatter(t *testing.T) {
 			}
 			pr := program{Leases: []lease{s.Lease}, Drift: subjectDrift}
 			if len(record.Result.Failures) == 0 {
-				compare(t, pr, placeNamed(s.Place), record.Result.Coverage.Ledger)
+				compare(t, pr, placeNamed(s.Place), record.Result.Coverage.Plan)
 			}
 		})
 	}

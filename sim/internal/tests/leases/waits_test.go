@@ -47,11 +47,11 @@ func TestMarginAfterAWait(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			pr, at := programWith(waits[seed%len(waits)]).Example(seed), alone[seed/len(waits)%len(alone)]
 			pr.MeetsRefuter = meetsRefuter(seed)
-			ledger, failure := measure(t, pr, at, at.optionsFor(t))
+			plan, failure := measure(t, pr, at, at.optionsFor(t))
 			if failure != nil {
 				t.Fatalf("%+v\n%s", pr, report.Of(failure, "in the margin's search", nil))
 			}
-			compare(t, pr, at, ledger)
+			compare(t, pr, at, plan)
 		})
 	}
 }

@@ -29,7 +29,7 @@ func AimWhile(s *search.Search, goOn func() bool) *outcome.Outcome {
 // Budget returns the budget of a search with all aimed runs, and then some random scenarios. As under -short, none of those
 // is also run before the margins.
 func Budget(scenarios int) search.Budget {
-	return search.NewBudget(search.Wish{Count: scenarios, HasCount: true, IsShort: true})
+	return search.NewBudget(search.BudgetOptions{Count: scenarios, HasCount: true, IsShort: true})
 }
 
 // A polled context calls a function, which may cancel it, whenever the search asks whether to go on.

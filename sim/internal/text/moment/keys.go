@@ -45,16 +45,16 @@ type LostKey struct {
 	How    string `json:"how"`
 }
 
-// blocks returns the key lifetimes that have begun, by server.
-func (r *reader) blocks() []verdict.Block {
-	blocks := slices.DeleteFunc(slices.Clone(r.v.Blocks), func(b verdict.Block) bool { return b.From > r.at })
-	slices.SortStableFunc(blocks, func(a, b verdict.Block) int { return a.Node - b.Node })
-	return blocks
+// lifetimes returns the key lifetimes that have begun, by server.
+func (r *reader) lifetimes() []verdict.KeyLifetime {
+	lifetimes := slices.DeleteFunc(slices.Clone(r.v.KeyLifetimes), func(b verdict.KeyLifetime) bool { return b.From > r.at })
+	slices.SortStableFunc(lifetimes, func(a, b verdict.KeyLifetime) int { return a.Node - b.Node })
+	return lifetimes
 }
 
 func (r *reader) keys() (list []Key) {
 	isLock := r.lockKeys()
-	for _, b := range r.blocks() {
+	for _, b := range r.lifetimes() {
 		if b.To <= r.at || !isLock(b) {
 			continue
 		}
@@ -67,7 +67,7 @@ func (r *reader) keys() (list []Key) {
 
 // keyOf returns the key of a lifetime that has not ended. A server that is away keeps rivals out, so its key lifetime goes
 // on even if a fault has taken the key.
-func (r *reader) keyOf(b verdict.Block) (_ Key, isThere bool) {
+func (r *reader) keyOf(b verdict.KeyLifetime) (_ Key, isThere bool) {
 	key := Key{Server: r.h.Scenario.Place(b.Node), Key: b.Key, Owner: b.Owner}
 	saved := r.savedUntil(b.Node)
 	var expiry int64
@@ -122,9 +122,9 @@ func (r *reader) lostKeys() (list []LostKey) {
 		if !r.isTrusted(l) {
 			continue
 		}
-		blocks := slices.DeleteFunc(r.blocks(), func(b verdict.Block) bool { return b.Owner != l.Owner })
-		for i, b := range blocks {
-			isLast := i+1 == len(blocks) || blocks[i+1].Node != b.Node
+		lifetimes := slices.DeleteFunc(r.lifetimes(), func(b verdict.KeyLifetime) bool { return b.Owner != l.Owner })
+		for i, b := range lifetimes {
+			isLast := i+1 == len(lifetimes) || lifetimes[i+1].Node != b.Node
 			if how := r.howLost(l, b); isLast && how != "" {
 				list = append(list, LostKey{Server: r.h.Scenario.Place(b.Node), Key: b.Key, Client: l.Client, How: how})
 			}
@@ -134,7 +134,7 @@ func (r *reader) lostKeys() (list []LostKey) {
 }
 
 // howLost returns "" for a key that is still there, or that belongs to an earlier attempt.
-func (r *reader) howLost(l verdict.Lease, b verdict.Block) string {
+func (r *reader) howLost(l verdict.Lease, b verdict.KeyLifetime) string {
 	if b.To > r.at {
 		if _, isThere := r.keyOf(b); isThere {
 			return ""
@@ -152,7 +152,7 @@ func (r *reader) howLost(l verdict.Lease, b verdict.Block) string {
 }
 
 // lockKeys tells locks from other data. If the run knows of no lock, any key may be one.
-func (r *reader) lockKeys() func(verdict.Block) bool {
+func (r *reader) lockKeys() func(verdict.KeyLifetime) bool {
 	var patterns []string
 	owners, keys := map[string]bool{}, map[string]bool{}
 	for _, e := range r.h.All {
@@ -163,7 +163,7 @@ func (r *reader) lockKeys() func(verdict.Block) bool {
 			keys[r.h.Text(e.Key)], owners[r.h.Text(e.Owner)] = true, true
 		}
 	}
-	return func(b verdict.Block) bool {
+	return func(b verdict.KeyLifetime) bool {
 		isNamed := slices.ContainsFunc(patterns, func(pattern string) bool { return rules.Match(pattern, b.Key) })
 		return isNamed || keys[b.Key] || owners[b.Owner] || len(patterns)+len(keys) == 0
 	}

@@ -26,7 +26,7 @@ func (r *reader) promises() (list []Promise) {
 		}
 		shown := Promise{Voter: voter, Key: p.Key, To: p.Owner, Made: p.Renewed, Until: p.To}
 		if p.To <= r.at {
-			shown.Ended = cmp.Or(map[verdict.BlockEnd]string{verdict.Freed: "taken back"}[p.Ends], p.Ends.String())
+			shown.Ended = cmp.Or(map[verdict.LifetimeEnd]string{verdict.Freed: "taken back"}[p.Ends], p.Ends.String())
 		}
 		list = append(list, shown)
 	}

@@ -229,7 +229,7 @@ func faultTimes(h *history.History) (times []int64) {
 	for _, c := range h.Scenario.Network.Cuts {
 		times = append(times, int64(c.At), int64(c.At+c.For))
 	}
-	for _, s := range h.Strikes {
+	for _, s := range h.Injections {
 		times = append(times, int64(s.From))
 	}
 	slices.Sort(times)

@@ -13,8 +13,8 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// A Picture shows who held the lock when, and when the servers kept others out.
-type Picture struct {
+// A TextChart shows who held the lock when, and when the servers kept others out.
+type TextChart struct {
 	From int64  `json:"from"` // the part of the run that is shown, in true time
 	To   int64  `json:"to"`
 	Rows []Row  `json:"rows"`
@@ -47,8 +47,8 @@ type Bar struct {
 
 // Draw makes the chart of a run. It looks at the first violation or, if there is
 // none, at the lock that came closest to one.
-func Draw(h *history.History, v verdict.Verdict) *Picture {
-	p := &Picture{}
+func Draw(h *history.History, v verdict.Verdict) *TextChart {
+	p := &TextChart{}
 	p.look(h, v)
 	end := max(p.To, h.End)
 	keys, byHolder := groupLeases(v.Leases)
@@ -107,7 +107,7 @@ func groupLeases(leases []verdict.Lease) (keys []string, byHolder map[holder][]*
 }
 
 // look finds the part of the run and the lock that the chart is about.
-func (p *Picture) look(h *history.History, v verdict.Verdict) {
+func (p *TextChart) look(h *history.History, v verdict.Verdict) {
 	var leases []verdict.Lease
 	p.From, p.To = scenario.Never, 0
 	wrong := int64(0) // how long an invariant was violated
@@ -151,7 +151,7 @@ const (
 )
 
 // String returns the chart as text, 80 columns wide. It returns "" if the chart has no row to show.
-func (p *Picture) String() string {
+func (p *TextChart) String() string {
 	var b strings.Builder
 	marks := map[Sort]rune{Trust: '█', Blocked: '━', Wrong: '▒', Broken: '!'}
 	for _, r := range p.Rows {
@@ -213,12 +213,12 @@ func write(cells, name []rune) {
 }
 
 // column returns the column of an instant; what is outside is at the edge.
-func (p *Picture) column(at int64) int {
+func (p *TextChart) column(at int64) int {
 	return int(float64(min(max(at, p.From), p.To)-p.From) / float64(p.To-p.From) * lane)
 }
 
 // axis returns the line above the lanes, which has round instants.
-func (p *Picture) axis() string {
+func (p *TextChart) axis() string {
 	step, decimals := int64(1), 9
 	for i := 0; step*5 < p.To-p.From; i++ { // 1, 2, 5, 10, 20, ...
 		step = step * []int64{2, 5, 2}[i%3] / []int64{1, 2, 1}[i%3]

@@ -29,10 +29,10 @@ func TestFaultsPutOffTheEnd(t *testing.T) {
 	} {
 		var h history.History
 		for _, delay := range c.delays {
-			var strike history.Strike
+			var strike history.Injection
 			strike.From = delay.From * second
 			strike.For = (delay.To - delay.From) * second
-			h.Strikes = append(h.Strikes, strike)
+			h.Injections = append(h.Injections, strike)
 		}
 		if c.stepBy != 0 {
 			h.Scenario.Faults = []scenario.Fault{{Kind: fault.Step, On: "A", At: 14 * second, By: c.stepBy}}

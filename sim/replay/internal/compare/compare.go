@@ -86,7 +86,7 @@ func marginOf(v verdict.Verdict) (least *int64, byRelease bool) {
 			continue
 		}
 		least = &margin
-		byRelease = margin >= 0 && slices.ContainsFunc(v.Blocks, func(b verdict.Block) bool {
+		byRelease = margin >= 0 && slices.ContainsFunc(v.KeyLifetimes, func(b verdict.KeyLifetime) bool {
 			return b.Owner == l.Owner && b.To == l.ExclusionEnds && b.Ends == verdict.Freed
 		})
 	}

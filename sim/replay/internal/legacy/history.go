@@ -182,7 +182,7 @@ func fits(e *history.Event, sc *scenario.Scenario) bool {
 		return hasClient && hasResource
 	case history.Executed:
 		return hasClient && hasNode
-	case history.Sent, history.Dropped, history.Answered, history.Heard, history.GaveUp:
+	case history.Sent, history.Dropped, history.Answered, history.Received, history.GaveUp:
 		return hasClient && e.Node >= 0
 	}
 	return hasClient

@@ -44,7 +44,7 @@ func TestSearchGoesOnWhileUndecided(t *testing.T) {
 	c := (&Test{SavedFiles: func(*testing.T) []string { return nil }}).newCheck(t, sim.Faulty().Nodes(1, 1).Clients(2, 3), ownKey, []sim.Option{lockKeys})
 	defer c.Judge.Close()
 	s := newSearcher(c, searchFlags{Shard: job.Whole}, searchStart{Seed: 1})
-	s.budget = search.NewBudget(search.Wish{Count: 5, HasCount: true})
+	s.budget = search.NewBudget(search.BudgetOptions{Count: 5, HasCount: true})
 	s.searchShare()
 	covered := s.result.Coverage
 	if err := covered.Err("test"); err == nil || !strings.Contains(err.Error(), "no two clients competed") {

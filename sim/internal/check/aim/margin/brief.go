@@ -15,8 +15,8 @@ import (
 // do not count towards that half, because go-redis waits for 5 s, which is half of a usual TTL. But if late replies are enough
 // for an overlap, the work needs a deadline.
 
-// demandsDeadline reports whether the test wants a deadline of brief work too.
-func (v *env) demandsDeadline() bool {
+// requiresDeadline reports whether the test wants a deadline of brief work too.
+func (v *env) requiresDeadline() bool {
 	return v.OnlyMargin || v.Options.MinMargin != nil || v.Options.Correctness
 }
 
@@ -44,7 +44,7 @@ func (r *cutResult) isDoneOnce() bool {
 func (r *cutResult) isBrief(lease clock.Duration) bool {
 	undelayed := r.entry.trialResult
 	endsEarly := !undelayed.isStillInside && 2*(undelayed.holderExits()-r.cut()) < lease
-	return !r.demandsDeadline() && endsEarly && r.followsGrant(undelayed)
+	return !r.requiresDeadline() && endsEarly && r.followsGrant(undelayed)
 }
 
 // followsGrant reports whether the work begins a fixed time after the cut point. Work on a ticker of its own does not. It may

@@ -20,8 +20,8 @@ const (
 	// variantDivisor reduces it for "job-8" beside "job-7". A piece of work may have dozens of variants, and a pass needs none.
 	variantDivisor = 5
 
-	// demandFactor raises it for a test with MinMargin, which fails without a complete measurement.
-	demandFactor = 10
+	// minMarginFactor raises it for a test with MinMargin, which fails without a complete measurement.
+	minMarginFactor = 10
 
 	// eventsPerRun is what a run costs besides its own events. Less would give quiet code more runs than its budget pays for.
 	eventsPerRun = 200
@@ -41,7 +41,7 @@ func newBudget(testbed Testbed, c Config) *budget {
 		b.eventsLeft /= variantDivisor
 	}
 	if c.Options.MinMargin != nil {
-		b.eventsLeft *= demandFactor
+		b.eventsLeft *= minMarginFactor
 	}
 	return b
 }

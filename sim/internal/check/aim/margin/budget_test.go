@@ -39,7 +39,7 @@ func TestMeasurementStopsAtItsBudget(t *testing.T) {
 		if _, err := s.Margins(func() bool { return true }); err != nil {
 			t.Fatal(err)
 		}
-		if left := s.Coverage.Ledger.Unmeasured(); len(left) != 1 || left[0].Reason != searchplan.OutOfRuns {
+		if left := s.Coverage.Plan.Unmeasured(); len(left) != 1 || left[0].Reason != searchplan.OutOfRuns {
 			t.Errorf("a validity of %v has the margins %v, want one that has run out of runs", validity, s.Coverage.Margins())
 		}
 		oneLine := func(text string) string { return strings.Join(strings.Fields(text), " ") }

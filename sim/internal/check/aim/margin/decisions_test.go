@@ -66,7 +66,7 @@ func TestWhatEstimatesShow(t *testing.T) {
 		estimates []estimate
 		want      searchplan.Reason
 	}{
-		{"none", nil, searchplan.NoCalmWork},
+		{"none", nil, searchplan.NoFaultFreeWork},
 		{"two seeds agree", []estimate{second, first}, searchplan.OK},
 		{"one seed twice", []estimate{first, first}, searchplan.Varies},
 		{"the least is seen once", []estimate{first, second, found(3, 50*ms, searchplan.OK)}, searchplan.Varies},

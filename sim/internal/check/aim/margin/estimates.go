@@ -9,7 +9,8 @@ import (
 
 // This file decides what the estimates of a measurement have shown.
 
-// The requestEstimates are the estimates after one request: the grant, or one distinct renewal. Each has an entry in the ledger.
+// The requestEstimates are the estimates after one request: the grant, or one distinct renewal. Each has an entry in the
+// search plan.
 type requestEstimates struct {
 	*searchplan.Entry
 	renewal   target.CallID
@@ -154,7 +155,7 @@ func (t *requestEstimates) hasHiddenHolder() bool {
 // skipReason returns why the entry is not measured, or OK. Among peers, a seed may show nothing by chance.
 func (t *requestEstimates) skipReason(shown []*searchplan.Margin) searchplan.Reason {
 	if len(t.estimates) == 0 {
-		return searchplan.NoCalmWork
+		return searchplan.NoFaultFreeWork
 	}
 	least, hasBare := t.least(), t.hasBareMajority()
 	for _, f := range slices.Concat([]estimate{least}, t.estimates) {

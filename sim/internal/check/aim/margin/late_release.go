@@ -28,15 +28,15 @@ func (r *cutResult) releaseLate() (_ searchplan.Reason, more []FollowUp) {
 	if len(targets) == 0 {
 		return searchplan.OK, nil
 	}
-	strike := func(t target.Target) searchplan.Reason {
+	inject := func(t target.Target) searchplan.Reason {
 		return r.testbed.Once(r.WithAimed(sc, &t, fault.LateRequest, target.OutlastingTTLs*r.scale))
 	}
 	for i, t := range targets[1:] {
 		e := &searchplan.Entry{Subject: searchplan.Machine, Name: r.sc.Clients[r.holder].Name, Fault: searchplan.LateRelease}
-		strikeLater := func() (searchplan.Reason, []FollowUp) { return strike(t), nil }
-		more = append(more, FollowUp{Entry: e, Run: strikeLater, IsBeyondCap: i+1 >= most})
+		injectLater := func() (searchplan.Reason, []FollowUp) { return inject(t), nil }
+		more = append(more, FollowUp{Entry: e, Run: injectLater, IsBeyondCap: i+1 >= most})
 	}
-	return strike(targets[0]), more
+	return inject(targets[0]), more
 }
 
 // releaseInsideNextWork delays the first request after the holder's work, which is its release, until the lease has expired and

@@ -117,6 +117,6 @@ func transcriptOf(t *testing.T, code sim.Workload) string {
 	if _, err := s.Margins(func() bool { return true }); err != nil {
 		t.Fatal(err)
 	}
-	transcript.Conclude(s.Coverage.Ledger.Entries)
+	transcript.Conclude(s.Coverage.Plan.Entries)
 	return regexp.MustCompile(`\.go:\d+`).ReplaceAllString(transcript.String(), ".go")
 }

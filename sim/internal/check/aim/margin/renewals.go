@@ -48,7 +48,7 @@ func (e holderSearch) runWithoutRenewals(
 	return s, nil, renewals
 }
 
-// lossOf returns the fault that loses a renewal. It loses the later ones too, unless that would also strike requests that
+// lossOf returns the fault that loses a renewal. It loses the later ones too, unless that would also hit requests that
 // other lines of the code have sent. The requests are from a trial whose delays have moved them by some time.
 func lossOf(renewal request, sent []request, moved clock.Duration) holderDelay {
 	isAlike := func(q request) bool {

@@ -10,7 +10,7 @@ import (
 // This file follows a holder that sends a request again when it gives up on the reply. If the lease ends no later for
 // that, each retry can be late too, and takes from the margin.
 
-// delayRetries delays the replies to the retries of the request that the last delay of a trial strikes.
+// delayRetries delays the replies to the retries of the request that the last delay of a trial hits.
 func (e holderSearch) delayRetries(best *holderExit, q request) {
 	const most = 4 // retries. Each costs a bisection, and with more the holder counts as having no deadline
 	for n := 0; best.skipReason == searchplan.OK; n++ {

@@ -271,7 +271,7 @@ func (e *trialRunner) lateRivals(natural trial, at clock.Duration) (trials []tri
 		c := &h.Calls[n]
 		isRival := c.Client != e.holder && !h.Scenario.Clients[c.Client].Host
 		toHolder := c.ToPeer && event.Callee(h, c).Name == h.Scenario.Clients[e.holder].Name
-		mayBeLate := isRival && !toHolder && event.IsRequest(c) && target.IsStrikable(h, c)
+		mayBeLate := isRival && !toHolder && event.IsRequest(c) && target.CanBeHit(h, c)
 		if sent := clock.Duration(c.At); mayBeLate && e.cut() < sent && sent < at && len(trials) < most {
 			natural.rival.late = new(e.lastRun.Target(n)).Aim(fault.LateRequest, at-sent)
 			trials = append(trials, natural)

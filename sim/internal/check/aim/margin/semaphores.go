@@ -16,7 +16,7 @@ func FillSlots(testbed Testbed, c Config) searchplan.Reason {
 	v := newEnv(testbed, c)
 	b := v.findBaseline(&baselineSpec{seed: 1, holder: c.Holder, clients: c.Clients, participants: holderAlone})
 	if b == nil {
-		return searchplan.NoCalmWork
+		return searchplan.NoFaultFreeWork
 	}
 	grant, ok := b.grant()
 	if !ok {

@@ -60,7 +60,7 @@ func (s *Scripter) awaitExpiry(sp *script) {
 	}
 }
 
-// auditCast returns a step of each process that takes part, beginning with the struck process or its rival.
+// auditCast returns a step of each process that takes part, beginning with the affected process or its rival.
 func (s *Scripter) auditCast(sp *script) []*step {
 	first, cast := sp.steps[[]int{sp.own, sp.rival}[s.below(2)]].process, slices.Clone(sp.cast)
 	i := slices.IndexFunc(cast, func(other *step) bool { return other.process == first })
@@ -86,7 +86,7 @@ func (s *Scripter) auditOrder(turn int) []string {
 	return names
 }
 
-// addAction adds an action whose arguments are those of the struck step or of its rival, as far as it can draw them.
+// addAction adds an action whose arguments are those of the affected step or of its rival, as far as it can draw them.
 func (s *Scripter) addAction(sp *script, by *step, name string) {
 	samples := s.code.samples[name]
 	sample := samples[s.below(len(samples))]

@@ -49,7 +49,7 @@ func (w *Writer) Put(key Key, e Entry) {
 		w.Delete(key)
 		return
 	case e.Expires < w.Now():
-		w.Lapse(key)
+		w.ExpireNow(key)
 		return
 	}
 	e.Value = w.storedValue(e)
@@ -89,8 +89,8 @@ func (w *Writer) Change(key Key, e Entry) {
 // Delete deletes a key, and reports whether there was one.
 func (w *Writer) Delete(key Key) bool { return w.remove(key, anyTTL) }
 
-// Lapse deletes a key whose new time of expiry has passed. Its holder meant to keep it, so that is no release.
-func (w *Writer) Lapse(key Key) { w.remove(key, endpoint.Lapsed) }
+// ExpireNow deletes a key whose new time of expiry has passed. Its holder meant to keep it, so that is no release.
+func (w *Writer) ExpireNow(key Key) { w.remove(key, endpoint.Lapsed) }
 
 func (w *Writer) remove(key Key, ttl time.Duration) bool {
 	if !w.Get(key).Exists() {

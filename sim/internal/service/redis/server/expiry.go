@@ -118,7 +118,7 @@ func (f timeForm) expire(s *session, args []string) resp.Value {
 	case !e.Exists() || !mayMove(o, e.Expires, when):
 		return resp.Int(0)
 	case !f.relative && when <= s.keys.Now():
-		s.keys.Lapse(s.key(args[1]))
+		s.keys.ExpireNow(s.key(args[1]))
 	default:
 		s.keys.Expire(s.key(args[1]), when)
 	}

@@ -7,9 +7,9 @@ var words = regexp.MustCompile(`(?i:\b[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}\b)|
 
 var digits = regexp.MustCompile(`\d+`)
 
-// Family returns a name without the numbers that tell orders or workers apart: "job-7" is like "job-12", and
+// NamePattern returns a name without the numbers that tell orders or workers apart: "job-7" is like "job-12", and
 // "s3-export" is not like "oauth2-refresh".
-func Family(name string) string {
+func NamePattern(name string) string {
 	if !digits.MatchString(name) && len(name) < longWord {
 		return name
 	}

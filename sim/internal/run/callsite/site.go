@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// A Place is where code reads the clock or locks a mutex. If the standard library does that, it is the call into that
+// A Site is where code reads the clock or locks a mutex. If the standard library does that, it is the call into that
 // library.
-type Place struct {
+type Site struct {
 	Function string // which survives an edit that only moves lines: see Frame.stableName
 	Line     string // with that of its caller, such as "cache.go:12 from main.go:40"
 	Owner    Owner
@@ -19,7 +19,7 @@ type Place struct {
 	symbol string // the compiler's name of the function
 }
 
-// An Owner is whose code a Place is in. The lower is the nearer to the user.
+// An Owner is whose code a Site is in. The lower is the nearer to the user.
 type Owner uint8
 
 const (
@@ -31,47 +31,47 @@ const (
 )
 
 // IsCode reports whether the call site is in the code under test.
-func (p Place) IsCode() bool { return p.Owner < Standard }
+func (p Site) IsCode() bool { return p.Owner < Standard }
 
-// Places finds the call sites of one run after another. Only one goroutine may use it at a time.
-type Places struct {
+// Sites finds the call sites of one run after another. Only one goroutine may use it at a time.
+type Sites struct {
 	path   Path
-	byPath map[Path]Place
+	byPath map[Path]Site
 }
 
 // OfHook returns the call site that has called the runtime's hook, which has called the caller.
-func (ps *Places) OfHook() Place {
-	if !ps.path.Find() {
+func (sites *Sites) OfHook() Site {
+	if !sites.path.Find() {
 		stack := Here()
-		ps.path = Path{}
-		copy(ps.path[:], stack[:])
+		sites.path = Path{}
+		copy(sites.path[:], stack[:])
 	}
-	place, known := ps.byPath[ps.path]
+	site, known := sites.byPath[sites.path]
 	if known {
-		return place
+		return site
 	}
 	frames := Here().Frames()
-	place = placeOf(frames[max(0, slices.IndexFunc(frames, Frame.isStandard)):])
-	if ps.byPath == nil {
-		ps.byPath = map[Path]Place{}
+	site = siteOf(frames[max(0, slices.IndexFunc(frames, Frame.isStandard)):])
+	if sites.byPath == nil {
+		sites.byPath = map[Path]Site{}
 	}
-	ps.byPath[ps.path] = place
-	return place
+	sites.byPath[sites.path] = site
+	return site
 }
 
-func placeOf(frames []Frame) Place {
+func siteOf(frames []Frame) Site {
 	if slices.ContainsFunc(frames, Frame.fillsCache) {
-		return Place{Owner: Standard}
+		return Site{Owner: Standard}
 	}
 	frames = slices.DeleteFunc(frames, func(f Frame) bool { return f.isStandard() || f.isProcessClock() })
 	switch {
 	case len(frames) == 0:
-		return Place{Owner: Standard}
+		return Site{Owner: Standard}
 	case frames[0].isOurs() && !frames[0].inTest():
-		return Place{Owner: Driftlock}
+		return Site{Owner: Driftlock}
 	}
 	f, callers := frames[0], libraries(frames[1:])
-	p := Place{Function: f.stableName(), symbol: f.Function, Line: f.placeInModule(), Owner: Dependency, InTest: f.inTest()}
+	p := Site{Function: f.stableName(), symbol: f.Function, Line: f.placeInModule(), Owner: Dependency, InTest: f.inTest()}
 	if len(callers) > 0 {
 		p.Line += " from " + callers[0].placeInModule()
 	}

@@ -7,15 +7,16 @@ import (
 	"driftlock/sim/internal/outcome/target"
 )
 
-// A Ledger lists all that a search has set out to do. What a pass says about the aimed search follows from it alone.
-// A nil Ledger is empty.
-type Ledger struct {
+// A Plan lists all that a search has set out to do. What a pass says about the aimed search follows from it alone.
+// A nil Plan is empty.
+type Plan struct {
 	Entries []*Entry `json:"entries,omitzero"`
 
-	// Plans has a hash of what each stage has planned for all shards. Those of one search must agree, as far as they have got.
-	Plans []uint64 `json:"plans,omitzero"`
+	// StageHashes has a hash of what each stage has planned for all shards. Those of one search must agree, as far as they
+	// have got.
+	StageHashes []uint64 `json:"plans,omitzero"`
 
-	Explored int `json:"explored,omitzero"` // calm runs with other inputs
+	Explored int `json:"explored,omitzero"` // fault-free runs with other inputs
 
 	Lifted bool `json:"lifted,omitzero"` // the search has gone beyond its caps
 
@@ -45,9 +46,9 @@ type Entry struct {
 	// bears.
 	Variants int `json:"variants,omitzero"`
 
-	State  State  `json:"state,omitzero"`
-	Reason Reason `json:"reason,omitzero"` // why it was skipped, or why a harmless renewal is Measured without a Margin
-	Struck int    `json:"struck,omitzero"` // of a Call or a Place: the runs in which the fault has struck it
+	State    State  `json:"state,omitzero"`
+	Reason   Reason `json:"reason,omitzero"` // why it was skipped, or why a harmless renewal is Measured without a Margin
+	Injected int    `json:"struck,omitzero"` // of a Call or a CallSite: the runs in which the fault was injected
 
 	// Margin is that of measured Work. If it was skipped, there may be one that is known to be too large.
 	Margin *Margin `json:"margin,omitzero"`
@@ -57,11 +58,11 @@ type Entry struct {
 type Subject uint8
 
 const (
-	Call    Subject = iota + 1 // one fault at one call of one run
-	Machine                    // one fault of a machine
-	Place                      // one fault at a place in the code
-	Work                       // the drift margin of marked work, after its grant or a renewal
-	Race                       // a candidate of package race
+	Call     Subject = iota + 1 // one fault at one call of one run
+	Machine                     // one fault of a machine
+	CallSite                    // one fault at a call site
+	Work                        // the drift margin of marked work, after its grant or a renewal
+	Race                        // a candidate of package race
 )
 
 // These are the faults of a Machine.
@@ -119,7 +120,7 @@ const (
 	NoRivals        // the space has one client
 	NoOutage        // it rules out the partition
 	NoPause         // it rules out the pause that would push the work to its deadline
-	NoCalmWork      // no client does it in the fault phase of a calm run
+	NoFaultFreeWork // no client does it in the fault phase of a fault-free run
 	NoRequest       // no request to another machine comes before it
 	NoTrace         // a holder that is cut off shows no work
 	NoRivalGetsIn   // not even after the longest outage
@@ -146,8 +147,8 @@ const (
 func (r Reason) MayWorkLater() bool { return r == NoDeadline || r == Retries }
 
 // Add appends an entry, and returns it.
-func (l *Ledger) Add(e *Entry) *Entry {
-	l.Entries = append(l.Entries, e)
+func (plan *Plan) Add(e *Entry) *Entry {
+	plan.Entries = append(plan.Entries, e)
 	return e
 }
 
@@ -163,15 +164,15 @@ func (e *Entry) End(why Reason) {
 }
 
 // EndedBySize says that it was the size of the search that has ended it, and not time.
-func (l *Ledger) EndedBySize() {
-	for _, e := range l.Where(func(e *Entry) bool { return e.Reason == OutOfTime }) {
+func (plan *Plan) EndedBySize() {
+	for _, e := range plan.Where(func(e *Entry) bool { return e.Reason == OutOfTime }) {
 		e.Reason = BeyondSize
 	}
 }
 
-// Check returns an error if a ledger from a file is damaged.
-func (l *Ledger) Check() error {
-	for i, e := range l.Where(func(*Entry) bool { return true }) {
+// Check returns an error if a search plan from a file is damaged.
+func (plan *Plan) Check() error {
+	for i, e := range plan.Where(func(*Entry) bool { return true }) {
 		if e == nil {
 			return fmt.Errorf("entry %d of the ledger is null", i+1)
 		}
@@ -183,40 +184,40 @@ func (l *Ledger) Check() error {
 }
 
 // Join adds the entries of another shard. Work that one has seen too late may have been measured in another.
-func (l *Ledger) Join(other *Ledger) {
-	l.Explored += other.Explored
-	l.Lifted = l.Lifted || other.Lifted
-	l.HasSkew = l.HasSkew || other.HasSkew
-	if len(other.Plans) > len(l.Plans) {
-		l.Plans = other.Plans
+func (plan *Plan) Join(other *Plan) {
+	plan.Explored += other.Explored
+	plan.Lifted = plan.Lifted || other.Lifted
+	plan.HasSkew = plan.HasSkew || other.HasSkew
+	if len(other.StageHashes) > len(plan.StageHashes) {
+		plan.StageHashes = other.StageHashes
 	}
-	all := slices.Concat(l.Entries, other.Entries)
-	l.Entries = slices.DeleteFunc(slices.Clone(all), func(e *Entry) bool {
+	all := slices.Concat(plan.Entries, other.Entries)
+	plan.Entries = slices.DeleteFunc(slices.Clone(all), func(e *Entry) bool {
 		return e.CameLate && slices.ContainsFunc(all, func(planned *Entry) bool {
 			return planned.Subject == Work && !planned.CameLate && planned.State != Counted &&
-				target.Family(planned.Name) == target.Family(e.Name)
+				target.NamePattern(planned.Name) == target.NamePattern(e.Name)
 		})
 	})
 }
 
 // Where returns the entries for which something holds.
-func (l *Ledger) Where(holds func(*Entry) bool) []*Entry {
-	if l == nil {
+func (plan *Plan) Where(holds func(*Entry) bool) []*Entry {
+	if plan == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(l.Entries), func(e *Entry) bool { return !holds(e) })
+	return slices.DeleteFunc(slices.Clone(plan.Entries), func(e *Entry) bool { return !holds(e) })
 }
 
 // Progress returns how many entries have been tried or measured, and how many will have been as far as is known.
-func (l *Ledger) Progress() (done, all int) {
-	pending := l.Where(func(e *Entry) bool { return e.State == Pending })
-	all = len(l.Where(func(e *Entry) bool { return e.State != Skipped }))
+func (plan *Plan) Progress() (done, all int) {
+	pending := plan.Where(func(e *Entry) bool { return e.State == Pending })
+	all = len(plan.Where(func(e *Entry) bool { return e.State != Skipped }))
 	return all - len(pending), all
 }
 
 // Least returns the least margin of the entries in some states, or nil.
-func (l *Ledger) Least(states ...State) (least *Margin) {
-	for _, e := range l.Where(func(e *Entry) bool { return e.Margin != nil && slices.Contains(states, e.State) }) {
+func (plan *Plan) Least(states ...State) (least *Margin) {
+	for _, e := range plan.Where(func(e *Entry) bool { return e.Margin != nil && slices.Contains(states, e.State) }) {
 		if least == nil || e.Margin.Is < least.Is {
 			least = e.Margin
 		}
@@ -225,14 +226,14 @@ func (l *Ledger) Least(states ...State) (least *Margin) {
 }
 
 // Unmeasured returns the entries about work that have no margin.
-func (l *Ledger) Unmeasured() []*Entry {
-	return l.Where(func(e *Entry) bool { return e.Subject == Work && e.State != Measured && e.State != Counted })
+func (plan *Plan) Unmeasured() []*Entry {
+	return plan.Where(func(e *Entry) bool { return e.Subject == Work && e.State != Measured && e.State != Counted })
 }
 
 // CountedVariants returns at least how many variants have no margin of their own. Shards may have counted the same ones.
-func (l *Ledger) CountedVariants() (sum int) {
+func (plan *Plan) CountedVariants() (sum int) {
 	capped, tried := map[string]int{}, map[string]bool{}
-	for _, e := range l.Where(func(e *Entry) bool { return e.State == Counted && e.Renewal == "" }) {
+	for _, e := range plan.Where(func(e *Entry) bool { return e.State == Counted && e.Renewal == "" }) {
 		if e.Reason == Capped {
 			capped[e.Name] = max(capped[e.Name], e.Variants)
 		} else {
@@ -249,8 +250,8 @@ func (l *Ledger) CountedVariants() (sum int) {
 const MaxDepth = 2
 
 // Depth returns how many aimed faults a run may have had. A search that has lifted its caps adds one.
-func (l *Ledger) Depth() int {
-	if l != nil && l.Lifted {
+func (plan *Plan) Depth() int {
+	if plan != nil && plan.Lifted {
 		return MaxDepth + 1
 	}
 	return MaxDepth

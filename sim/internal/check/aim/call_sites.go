@@ -14,28 +14,28 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// This file aims at the places where code reads the clock or locks a mutex. It preempts a goroutine at each, in a run of
+// This file aims at the call sites where code reads the clock or locks a mutex. It preempts a goroutine at each, in a run of
 // its own, and lets the clocks tick.
 
-// maxPlaces is how many places are tried: the user's own, and those in dependencies.
-var maxPlaces = map[tier]int{ownPlaces: 120, otherPlaces: 24}
+// maxCallSites is how many call sites are tried: the user's own, and those in dependencies.
+var maxCallSites = map[tier]int{ownCallSites: 120, otherCallSites: 24}
 
-// A placePlanner plans those runs.
-type placePlanner struct {
+// A callSitePlanner plans those runs.
+type callSitePlanner struct {
 	scope  *scope
 	agenda *agenda
 	runs   *runner
 
-	seen    map[callsite.Point]bool // the places at which a preemption is planned
+	seen    map[callsite.Point]bool // the call sites at which a preemption is planned
 	planned map[tier]int            // how many they are
 }
 
-func newPlacePlanner(scope *scope, agenda *agenda, runs *runner) *placePlanner {
-	return &placePlanner{scope: scope, agenda: agenda, runs: runs, seen: map[callsite.Point]bool{}, planned: map[tier]int{}}
+func newCallSitePlanner(scope *scope, agenda *agenda, runs *runner) *callSitePlanner {
+	return &callSitePlanner{scope: scope, agenda: agenda, runs: runs, seen: map[callsite.Point]bool{}, planned: map[tier]int{}}
 }
 
-// planNewPlaces plans the faults at the places that only the inputs of a surveyed run lead to.
-func (pp *placePlanner) planNewPlaces(r *outcome.Outcome) {
+// planNewCallSites plans the faults at the call sites that only the inputs of a surveyed run lead to.
+func (pp *callSitePlanner) planNewCallSites(r *outcome.Outcome) {
 	if !pp.scope.OnMachines || !pp.scope.settings.IsService || !pp.scope.settings.AllowsAimed(fault.Preempt) {
 		return
 	}
@@ -43,22 +43,23 @@ func (pp *placePlanner) planNewPlaces(r *outcome.Outcome) {
 	pp.planPreemptions(r.Scenario, slices.DeleteFunc(slices.Clone(r.Notes.Contended), isKnown))
 }
 
-// planPlaces plans the faults in the code of a fault-free scenario.
-func (pp *placePlanner) planPlaces(sc scenario.Scenario) {
+// planCallSites plans the faults in the code of a fault-free scenario.
+func (pp *callSitePlanner) planCallSites(sc scenario.Scenario) {
 	if !pp.scope.OnMachines || !pp.scope.settings.IsService {
 		return
 	}
 	pp.planTicks(sc)
-	survey := &searchplan.Entry{Subject: searchplan.Place, Name: "the lines at which a goroutine can be preempted"}
+	survey := &searchplan.Entry{Subject: searchplan.CallSite, Name: "the lines at which a goroutine can be preempted"}
 	if !pp.scope.settings.AllowsAimed(fault.Preempt) {
 		survey.Fault = fault.Preempt
 		pp.agenda.add(survey).End(searchplan.RuledOut)
 		return
 	}
-	pp.agenda.queue(job{Entry: pp.agenda.add(survey), priority: priority{tier: ownPlaces}, run: func() searchplan.Reason { return pp.survey(sc) }})
+	run := func() searchplan.Reason { return pp.survey(sc) }
+	pp.agenda.queue(job{Entry: pp.agenda.add(survey), priority: priority{tier: ownCallSites}, run: run})
 }
 
-func (pp *placePlanner) planTicks(sc scenario.Scenario) {
+func (pp *callSitePlanner) planTicks(sc scenario.Scenario) {
 	pp.agenda.plan(&searchplan.Entry{Subject: searchplan.Machine, Name: "each clock", Fault: fault.Tick}, priority{tier: clockSteps, rank: 1}, func() searchplan.Reason {
 		ticking, ok := sc, true
 		for _, c := range sc.Clients {
@@ -70,9 +71,9 @@ func (pp *placePlanner) planTicks(sc scenario.Scenario) {
 	})
 }
 
-// survey runs a fault-free scenario again, and plans a preemption at each place where another goroutine could overtake. The
-// run before it has filled the libraries' caches, so it sees no place that only the first run of a process reaches.
-func (pp *placePlanner) survey(sc scenario.Scenario) searchplan.Reason {
+// survey runs a fault-free scenario again, and plans a preemption at each call site where another goroutine could overtake.
+// The run before it has filled the libraries' caches, so it sees no call site that only the first run of a process reaches.
+func (pp *callSitePlanner) survey(sc scenario.Scenario) searchplan.Reason {
 	r := pp.runs.Survey(func() scenario.Scenario { return sc })
 	if r == nil || r.Failed() {
 		return searchplan.OK
@@ -81,27 +82,27 @@ func (pp *placePlanner) survey(sc scenario.Scenario) searchplan.Reason {
 	return searchplan.OK
 }
 
-// planPreemptions plans one at the first visit of each place. Deepen adds the later visits.
-func (pp *placePlanner) planPreemptions(sc scenario.Scenario, visits []notes.Visit) {
+// planPreemptions plans one at the first visit of each call site. Deepen adds the later visits.
+func (pp *callSitePlanner) planPreemptions(sc scenario.Scenario, visits []notes.Visit) {
 	slices.SortStableFunc(visits, func(a, b notes.Visit) int { return int(a.Owner) - int(b.Owner) })
 	seen, planned := pp.seen, pp.planned
 	for _, v := range visits {
-		e, p := &searchplan.Entry{Subject: searchplan.Place, Name: v.Line, Fault: fault.Preempt}, priority{tier: otherPlaces}
+		e, p := &searchplan.Entry{Subject: searchplan.CallSite, Name: v.Line, Fault: fault.Preempt}, priority{tier: otherCallSites}
 		if v.Owner == callsite.User {
-			p = priority{tier: ownPlaces}
+			p = priority{tier: ownCallSites}
 		}
 		switch run := pp.preemption(e, sc, v); {
 		case !seen[v.Point]:
 			seen[v.Point] = true
 			planned[p.tier]++
-			pp.agenda.planWithin(planned[p.tier] <= maxPlaces[p.tier], e, p, run)
+			pp.agenda.planWithin(planned[p.tier] <= maxCallSites[p.tier], e, p, run)
 		case pp.agenda.deal(e, priority{}):
 			pp.agenda.forDeepen(func() { pp.agenda.plan(e, p, run) })
 		}
 	}
 }
 
-func (pp *placePlanner) preemption(e *searchplan.Entry, sc scenario.Scenario, v notes.Visit) (run func() searchplan.Reason) {
+func (pp *callSitePlanner) preemption(e *searchplan.Entry, sc scenario.Scenario, v notes.Visit) (run func() searchplan.Reason) {
 	return func() searchplan.Reason {
 		preempted, ok := space.Admit(pp.scope.Space, sc, target.Preemption(&sc, v), clock.Duration(v.At))
 		if !ok {
@@ -113,7 +114,7 @@ func (pp *placePlanner) preemption(e *searchplan.Entry, sc scenario.Scenario, v 
 		case r != nil && !lastAimedWasInjected(r):
 			return searchplan.Missed
 		}
-		e.Struck++
+		e.Injected++
 		return searchplan.OK
 	}
 }

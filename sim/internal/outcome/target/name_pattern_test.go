@@ -16,8 +16,8 @@ func TestFamily(t *testing.T) {
 		{"s3-export", "s3-import", false},
 		{"facade", "decade", false},
 	} {
-		if got := Family(c.a) == Family(c.b); got != c.alike {
-			t.Errorf("%q and %q are %q and %q", c.a, c.b, Family(c.a), Family(c.b))
+		if got := NamePattern(c.a) == NamePattern(c.b); got != c.alike {
+			t.Errorf("%q and %q are %q and %q", c.a, c.b, NamePattern(c.a), NamePattern(c.b))
 		}
 	}
 }
