@@ -69,7 +69,7 @@ func newLimits(now, timeout time.Time, given, toCleanUp time.Duration) (l TimeLi
 	return l
 }
 
-// A BudgetOptions is what the user has asked of a search.
+// BudgetOptions are what the user has asked of a search.
 type BudgetOptions struct {
 	Count    int // of random scenarios, if HasCount is true
 	HasCount bool

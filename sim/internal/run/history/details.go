@@ -44,7 +44,7 @@ const (
 	Postponed // NOSCRIPT, or an error that a fault of the scenario has caused
 )
 
-// A Injection is an aimed fault that the run has injected. In the history's Scenario it has become an ordinary fault, or
+// An Injection is an aimed fault that the run has injected. In the history's Scenario it has become an ordinary fault, or
 // rules.
 type Injection struct {
 	scenario.Aimed     // with the name, key and site of the call, and its time as From
