@@ -2,6 +2,7 @@ package leases
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 )
 
@@ -67,7 +69,12 @@ var storageHost = simtest.HTTPHost("storage", func(*sim.Process) http.Handler {
 
 func (j hostJob) hasMargin(t *testing.T, want time.Duration, options ...sim.Option) {
 	t.Helper()
-	m := simtest.Margins(t, sim.Service().Drift(0).TTL(12*time.Second), j.run, options...)[0]
+	jobHasMargin(t, j.run, want, options...)
+}
+
+func jobHasMargin(t *testing.T, job sim.Workload, want time.Duration, options ...sim.Option) {
+	t.Helper()
+	m := simtest.Margins(t, sim.Service().Drift(0).TTL(12*time.Second), job, options...)[0]
 	if m.Value == nil || m.Reason != "" || (time.Duration(*m.Value)-want).Abs() > tolerance {
 		t.Errorf("the margin is %v, want %v", m, want)
 	}
@@ -102,4 +109,44 @@ func TestMarginCountsQueries(t *testing.T) {
 	job.hasMargin(t, marginOfLock-3*time.Second, options...)
 	job.obeys = true
 	job.hasMargin(t, marginOfLock, options...)
+}
+
+// uploadsParts trusts the grant of a key of 12 s for only 7 s, and each renewal for 11 s, so its least margin follows a renewal.
+// It uploads numbered parts with a timeout of 2 s that ignores the deadline, and stops at its first error.
+func uploadsParts(rest time.Duration) sim.Workload {
+	return func(p *sim.Process) {
+		rdb := simredis.Client(p, "A")
+		held, stop := context.WithCancel(p.Context())
+		defer stop()
+		deadline := time.AfterFunc(7*time.Second, stop)
+		defer deadline.Stop()
+		if !rdb.SetNX(held, "lock", p.Client(), 12*time.Second).Val() || held.Err() != nil {
+			return
+		}
+		go func() {
+			for sleep(held, 3*time.Second) {
+				sent := time.Now()
+				if rdb.PExpire(held, "lock", 12*time.Second).Val() {
+					deadline.Reset(11*time.Second - time.Since(sent))
+				}
+			}
+		}()
+		defer p.Critical("job")()
+		for part := range 8 {
+			ctx, cancel := context.WithTimeout(p.Context(), 2*time.Second)
+			isUploaded := storage{}.chat(ctx, fmt.Sprint("part/", part))
+			cancel()
+			if !isUploaded || !sleep(held, rest) {
+				return
+			}
+		}
+	}
+}
+
+func TestMarginCountsUploadsAfterARenewal(t *testing.T) {
+	machines.Need(t)
+	// With the longer rest, an upload reaches the deadline only if a reply before the renewal is late too.
+	for _, rest := range []time.Duration{2100 * time.Millisecond, 5300 * time.Millisecond} {
+		t.Run(rest.String(), func(t *testing.T) { jobHasMargin(t, uploadsParts(rest), -time.Second, storageHost) })
+	}
 }

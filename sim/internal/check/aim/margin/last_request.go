@@ -45,11 +45,15 @@ func (e holderSearch) sendAtDeadline(best *holderExit) {
 	// A job that stops at its first error leaves long before its deadline when it is cut off. Only this run shows its deadline.
 	deadline := max(best.holderExits(), e.leavesAt(connected.trial))
 	work = slices.DeleteFunc(work, func(q request) bool {
-		return q.SentAt() < during.from || q.answered > deadline-2*e.smallDelay()
+		// A host that has no part in the lease may also reply late before the renewal, without moving that.
+		mayBeLate := q.SentAt() >= during.from || e.isToReachableHost(q) && q.SentAt() >= e.sections[section].from
+		return !mayBeLate || q.answered > deadline-2*e.smallDelay()
 	})
 	for _, own := range groupBy(work, func(q request) uint64 { return q.goroutine }) {
 		for _, chain := range chainsOf(own) {
-			e.stretchWork(best, connected.trial, chain, deadline)
+			if chain.last.SentAt() >= during.from {
+				e.stretchWork(best, connected.trial, chain, deadline)
+			}
 		}
 	}
 }
