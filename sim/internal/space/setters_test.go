@@ -147,4 +147,11 @@ func TestDeletedSetterRulesOutASavedFailure(t *testing.T) {
 			t.Errorf("%s: the space has the default now, but keeps the file", name)
 		}
 	}
+
+	// Until a search has seen a Redlock, it draws its baseline without a buffer.
+	saved := Draw(fixed, calmest{})
+	saved.SavedWith = scenario.SavedWith{Factor: saved.Lock.Factor, Buffer: saved.Lock.Buffer}
+	if !fixed.stillHas(saved, Draw(fixed.Buffer(0), calmest{})) {
+		t.Error("the space rules out a file that has the defaults")
+	}
 }
