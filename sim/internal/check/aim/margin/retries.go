@@ -51,10 +51,21 @@ func (e holderSearch) retry(best holderExit, q request) (_ trialResult, again re
 	from, _ := e.outage(t)
 	for _, again := range answeredRequests(e.lastRun, e.holder, e.reachableHosts, from+e.scale) {
 		if again.id.BySite() == q.id.BySite() && again.SentAt() >= q.SentAt()+late.by-2*e.smallDelay() {
+			if e.isNextRound(q, again) {
+				break
+			}
 			t.cutLater += max(0, again.answered+1-from)
 			s := e.runTrial("see whether the retry moves only the deadline", t)
 			return s, again, s.holderExits() > best.holderExits() && e.getsIn(s, best.trialResult)
 		}
 	}
 	return trialResult{}, request{}, false
+}
+
+// isNextRound reports whether a request of the last trial only repeats q as a loop does. A job that renews every 2 s takes a
+// reply that is 100 ms late, and sends its next renewal no sooner than in the baseline. That renewal is no retry.
+func (e holderSearch) isNextRound(q, again request) bool {
+	n := e.lastRun.Find(&q.Target)
+	hasTakenReply := n >= 0 && e.lastRun.Notes.Call(n).GaveUp == 0
+	return hasTakenReply && again.SentAt() >= e.nextLike(q)-e.smallDelay()
 }
