@@ -2,7 +2,6 @@ package checkrun
 
 import (
 	"driftlock/sim"
-	"driftlock/sim/internal/check/aim"
 	"driftlock/sim/internal/check/search"
 	"driftlock/sim/internal/explain/fields"
 	"driftlock/sim/internal/space"
@@ -24,7 +23,7 @@ import (
 
 // settingsOfSpace returns the settings that the saved failures of a space record.
 func settingsOfSpace(sp space.Space) scenario.SavedWith {
-	return testcase.SettingsOf(space.Draw(sp, aim.Calmest{Machines: 1}), sp.Settings().HasTTL)
+	return testcase.SettingsOf(search.SimplestScenario(sp), sp.Settings().HasTTL)
 }
 
 // An updatedFile is a scenario file, brought into line with the space that its test has now.
