@@ -14,7 +14,6 @@ var exceptions = map[string]searchplan.Reason{
 	"TestMarginIsTheArithmetic/key/235 export":        searchplan.NoDeadline,
 	"TestMarginIsTheArithmetic/peers/168 export":      searchplan.NoDeadline,
 	"TestMarginIsTheArithmetic/peers/198 import":      searchplan.EndsEarly,
-	"TestMarginIsTheArithmetic/peers/288 export":      searchplan.EndsEarly,
 	"TestMarginIsTheArithmetic/sorted_set/336 import": searchplan.NoDeadline,
 	"TestMarginIsTheArithmetic/table/114 export":      searchplan.NoDeadline,
 	"TestMarginIsTheArithmetic/table/259 import":      searchplan.NoDeadline,
