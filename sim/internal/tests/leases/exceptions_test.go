@@ -27,6 +27,8 @@ var exceptions = map[string]searchplan.Reason{
 	"TestMarginOfEachForm/67 export":                  searchplan.NoDeadline,
 	"TestMarginOfEachForm/79 export":                  searchplan.WaitsForUser,
 	"TestMarginOfEachForm/100 export":                 searchplan.NotByClient,
+	"TestMarginOfEachForm/105 mail":                   searchplan.OutOfRuns,
+	"TestMarginOfEachForm/105 sync":                   searchplan.OutOfRuns,
 }
 
 // tooLarge has each lease whose measured margin exceeds the arithmetic, with the difference. The section "When the margin

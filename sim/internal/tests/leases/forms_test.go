@@ -11,6 +11,7 @@ import (
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/check/searchplan"
 	"driftlock/sim/simtest"
 
 	"github.com/redis/go-redis/v9"
@@ -133,6 +134,21 @@ func TestWaitThatUsesUpTheTimeout(t *testing.T) {
 	at := placeNamed("host")
 	plan, _ := measure(t, pr, at, []sim.Option{simtest.HTTPHost("leases", lateGrantor)})
 	compare(t, pr, at, plan)
+}
+
+// Redis ends a blocking read at a full millisecond, so the rival needs up to a millisecond longer in some trials than in
+// others. The bisection must not take such a rival for one that was refused, or it stops at a later entry.
+func TestRivalWhoseReadBlocks(t *testing.T) {
+	machines.Need(t)
+	for _, drift := range []clock.Drift{200 * clock.PPM, 210 * clock.PPM, 220 * clock.PPM} { // each rounds differently
+		l := lease{Name: "export", TTL: 30 * time.Second, Allowance: time.Second / 2, Work: untilDeadline, Waits: true}
+		at := placeNamed("sorted set") // of a key, the search would know the TTL
+		plan, _ := measure(t, program{Drift: drift, Leases: []lease{l}}, at, nil)
+		want := time.Duration(float64(l.TTL) / (1 + float64(drift/clock.PPM)/1e6))
+		if got := time.Duration(plan.Least(searchplan.Measured).Lease); (got - want).Abs() > tolerance {
+			t.Errorf("with a drift of %v, the rival is kept out for %v, want %v", drift, got, want)
+		}
+	}
 }
 
 // A candidate takes over when the version of the lease has not changed for 10 s on its own clock. It counts from before the

@@ -231,9 +231,13 @@ func (e rivalSearch) bisectRival(best *rivalEntry, k trialAt, low, late, lag clo
 	if best.trialAt != nil {
 		times = slices.Insert(times, 0, best.rivalEnters-lag) // mostly, this way does no better
 	}
+	longestLag := lag + e.precision() + e.connectTime()/2
+	if mayBlock := lag > soon; mayBlock { // a server ends a blocking read at a full millisecond, so its length varies
+		longestLag += 4 * e.precision()
+	}
 	e.bisect(low, late+2*e.precision(), times, func(at clock.Duration) (bool, clock.Duration) {
 		begins := ask(at)
-		inTime := begins <= at+lag+e.precision()+e.connectTime()/2
+		inTime := begins <= at+longestLag
 		if asksAgain := !inTime && begins > own.rivalEnters+soon; asksAgain {
 			refused = max(refused, at)
 		}
