@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"driftlock/clock"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -36,7 +37,7 @@ func newExperiment(f failure, sc scenario.Scenario) *experiment {
 	if trimmed && x.inside(past) && x.failsAboutThen(past) { // the deadline of a liveness check may depend on later faults
 		x.sc = past
 	}
-	x.sc = x.thinOut(x.sc)
+	x.sc = x.withoutBystanders(x.thinOut(x.sc))
 	return x
 }
 
@@ -83,6 +84,25 @@ func (x *experiment) thinOut(sc scenario.Scenario) scenario.Scenario {
 			if x.mayTry(fewer) && x.failsThen(fewer) {
 				sc = fewer
 			}
+		}
+	}
+	return sc
+}
+
+// withoutBystanders corrects each client's clock that has the rate of a server or a host, but no effect on the failure. Clocks
+// with the same rate are one deviation, so a rival would otherwise be blamed together with the server that expires the key.
+func (x *experiment) withoutBystanders(sc scenario.Scenario) scenario.Scenario {
+	for i, c := range sc.Clients {
+		rate := c.Clock.Rate
+		isShared := slices.ContainsFunc(sc.Nodes, func(n scenario.Node) bool { return n.Clock.Rate == rate }) ||
+			slices.ContainsFunc(sc.Clients, func(h scenario.Client) bool { return h.Host && h.Clock.Rate == rate })
+		if c.Host || rate == (clock.Rate{}) || !isShared {
+			continue
+		}
+		exact := sc.Clone()
+		exact.Clients[i].Clock.Rate = clock.Rate{}
+		if x.mayTry(exact) && x.failsThen(exact) {
+			sc = exact
 		}
 	}
 	return sc

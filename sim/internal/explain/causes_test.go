@@ -42,6 +42,18 @@ func TestThousandsOfCausesStopAtTheBound(t *testing.T) {
 	}
 }
 
+func TestClientWithTheRateOfAServerIsBlamedOnlyIfNeeded(t *testing.T) {
+	sc := scenario.Plain(2, 1)
+	for _, name := range []string{"A", "c1", "c2"} {
+		sc.Drift(name, clock.Percent)
+	}
+	fast := sc.Nodes[0].Clock
+	why := atAnyTime(func(sc scenario.Scenario) bool { return sc.Nodes[0].Clock == fast && sc.Clients[1].Clock == fast }).ofWork(sc)
+	if want := []string{"the clocks of A and c2 run 1 % fast"}; !slices.Equal(why.Causes, want) {
+		t.Errorf("got %q, want %q", why.Causes, want)
+	}
+}
+
 // The space fixes a crash of each of four servers, so the crashes are tried outside of it.
 func TestFixedFaultsThatStandInForEachOther(t *testing.T) {
 	t.Parallel()
