@@ -92,6 +92,9 @@ func TestRerunShowsWhatWasAskedFor(t *testing.T) {
 		d.shell("FIXED=1 "+shortRerun+" -driftlock.at=1s", moment, "!"+trace, "status 0")
 		d.shell("FIXED=1 "+shortRerun, "with plain go test", "!version of the code", "!other draws", "status 0")
 
+		d.shell(`sed 's/"seed": [0-9]*/"seed": 77/' `+savedSubject+" >edited.json", "status 0")
+		d.shell("DRIFTLOCK_SCENARIO=edited.json "+shortSearch, "its cause is not known", "!Cause:", "status 1")
+
 		d.shell(`sed -i.old '/"about"/d' `+savedSubject, "status 0") // as "replay run --set" does
 		d.shell("FIXED=1 "+shortRerun, "!passes now", "status 0")
 	})
