@@ -215,7 +215,7 @@ changes.addEventListener('load', () => {
   byId('exclusive-legend').hidden = !leases.some((l) => l.backed);
   byId('key-legend').hidden = !keys.some((k) => !k.promise);
   byId('promise-legend').hidden = !keys.some((k) => k.promise);
-  byId('allowance-legend').hidden = !hasDrift();
+  byId('allowance-legend').hidden = !hasDrift() || !leases.some((l) => l.terms);
   byId('violation').hidden = violations.length === 0;
   byId('late-legend').hidden = !violations.some((x) => x.late);
   nextViolation = Math.max(violations.findIndex((x) => x.subject), 0);
