@@ -152,8 +152,8 @@ async function checkEarlierState(page) {
   for (const query of ['0.5s', '2.502s', '2.777s', '4.1s', '2', '1000', '2000', '3000']) {
     page.fill('#search', query);
     await stateIsShown(page);
-    const [, time, step] = /^At true time (\S+?),? .*?step (\d+)/.exec(page.text('#state-text')) ?? [];
-    const shown = query.endsWith('s') ? parseFloat(time) : Number(step);
+    const [, time, unit, step] = /^At true time ([\d.]+)(m?s),? .*?step (\d+)/.exec(page.text('#state-text')) ?? [];
+    const shown = query.endsWith('s') ? Number(time) / (unit === 'ms' ? 1000 : 1) : Number(step);
     page.check(shown <= parseFloat(query), `${query} shows a state that is not later`);
     const isExact = shown === parseFloat(query);
     page.check(page.text('#state-note').includes('an earlier state') !== isExact, `${query} says which state that is`);
