@@ -39,13 +39,14 @@ func TestCausesAreEnoughAndEarlier(t *testing.T) {
 			continue
 		}
 		explained++
-		worst, cause := v.Worst(), Why(sc, v).Cause()
+		why := Why(sc, v)
+		worst, cause := v.Worst(), why.Cause()
 		others := slices.DeleteFunc(deviations(sc), func(c change) bool {
-			isNamed := strings.Contains(cause, c.text)
-			if isNamed && int64(c.at) > worst.At {
+			if strings.Contains(cause, c.text) && int64(c.at) > worst.At {
 				t.Errorf("seed %d: %q comes after %q", seed, c.text, worst.Text)
 			}
-			return isNamed || c.isUsual()
+			isCause := func(text string) bool { return strings.HasPrefix(text, c.text) } // a substitute may follow it
+			return slices.ContainsFunc(why.Causes, isCause) || c.isUsual()
 		})
 		again := outcome.Outcome{Blamed: verdictOf(t, without(sc, others))}
 		if _, found := (outcome.Outcome{}).FailingBy(worst).RecursAt(&again); !found {
