@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/overlay/hooks"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
@@ -249,8 +248,7 @@ func TestCorrectServicesRecover(t *testing.T) {
 	for name, w := range correct {
 		// These two don't return when they are shut down, which only older spaces allow.
 		stuck := name == "sleeps without a context" || name == "another machine ends the work"
-		needsImport := name == "a deadline of package context" && !hooks.Enabled() // it mixes the machine's clock with package time
-		if !stuck && !needsImport && scenarioCount(0, 1) > 0 {
+		if !stuck && canSimulate(name) && scenarioCount(0, 1) > 0 {
 			passes(name, w, simtest.Control(false))
 		}
 	}
