@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/internal/overlay/hooks"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
@@ -248,7 +249,8 @@ func TestCorrectServicesRecover(t *testing.T) {
 	for name, w := range correct {
 		// These two don't return when they are shut down, which only older spaces allow.
 		stuck := name == "sleeps without a context" || name == "another machine ends the work"
-		if !stuck && canSimulate(name) && scenarioCount(0, 1) > 0 {
+		needsImport := name == "a deadline of package context" && !hooks.Enabled() // it mixes the machine's clock with package time
+		if !stuck && !needsImport && scenarioCount(0, 1) > 0 {
 			passes(name, w, simtest.Control(false))
 		}
 	}
