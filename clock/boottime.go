@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/internal/lock/simhook"
+	"driftlock/internal/simhook"
 
 	"github.com/jonboulle/clockwork"
 )

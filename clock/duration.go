@@ -3,7 +3,7 @@ package clock
 import (
 	"time"
 
-	"driftlock/internal/input" // Not simulated: text is parsed before a run.
+	"driftlock/internal/textio/input" // Not simulated: text is parsed before a run.
 )
 
 // A Duration is a time.Duration that is written as "10s" in JSON.

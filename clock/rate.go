@@ -8,7 +8,7 @@ import (
 	"math/bits"
 	"strconv"
 
-	"driftlock/internal/input" // Not simulated: text is parsed before a run.
+	"driftlock/internal/textio/input" // Not simulated: text is parsed before a run.
 )
 
 // A Rate is the speed of a clock: how much it counts while a second of true time passes. It is an exact fraction above

@@ -14,7 +14,7 @@ import (
 // TestOnlyPackageEventDecodesEvents refuses code that reads a field of an event whose meaning depends on its kind.
 func TestOnlyPackageEventDecodesEvents(t *testing.T) {
 	testkit.Thorough(t)
-	decoders := []string{"sim/internal/run/history", "sim/internal/run/event"}
+	decoders := []string{"sim/internal/history", "sim/internal/history/event"}
 	typeCheck(t, []string{"cmd/replay", "sim/simtest"}, func(dir string, files *token.FileSet, f *ast.File, info *types.Info) (imports []string) {
 		for _, spec := range f.Imports {
 			if imported, ours := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), "driftlock/"); ours {
@@ -40,7 +40,7 @@ func TestOnlyPackageEventDecodesEvents(t *testing.T) {
 }
 
 func isOverloaded(o types.Object) bool {
-	if o == nil || o.Pkg() == nil || o.Pkg().Path() != "driftlock/sim/internal/run/history" {
+	if o == nil || o.Pkg() == nil || o.Pkg().Path() != "driftlock/sim/internal/history" {
 		return false
 	}
 	field, _, _ := types.LookupFieldOrMethod(o.Pkg().Scope().Lookup("Event").Type(), false, nil, o.Name())

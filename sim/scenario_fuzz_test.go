@@ -15,7 +15,7 @@ func FuzzParse(f *testing.F) {
 	for seed := range uint64(4) {
 		f.Add(Generate(DriftWide(), seed).AppendJSON(nil))
 	}
-	files, err := filepath.Glob("internal/base/catalog/*.json")
+	files, err := filepath.Glob("internal/generate/catalog/*.json")
 	if err != nil {
 		f.Fatal(err)
 	}

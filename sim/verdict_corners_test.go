@@ -50,7 +50,7 @@ func TestProgressBeyondTheRun(t *testing.T) {
 
 func edited(t *testing.T, name string, values map[string]string) verdict.Verdict {
 	t.Helper()
-	sc, err := scenario.Load("internal/base/catalog/" + name + ".json")
+	sc, err := scenario.Load("internal/generate/catalog/" + name + ".json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/overlay"
+	"driftlock/internal/fullsim/overlay"
 	"driftlock/sim"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"driftlock/internal/filelock"
-	"driftlock/internal/output"
+	"driftlock/internal/textio/filelock"
+	"driftlock/internal/textio/output"
 )
 
 var errInUse = errors.New("in use by another search or sweep")

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"driftlock/internal/output"
+	"driftlock/internal/textio/output"
 )
 
 // inFolder runs a test in a folder with one file, as a user for whom their modes count.

@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"driftlock/internal/terminal"
+	"driftlock/internal/textio/terminal"
 )
 
 // Progress keeps one line of a terminal up to date. A nil Progress shows nothing.

@@ -30,7 +30,7 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/run/notes"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/service/scheduler"
+	"driftlock/sim/internal/usercode/scheduler"
 	"driftlock/sim/internal/verdict/staleness"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/run/racedetector"
+	"driftlock/sim/internal/goruntime/racedetector"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/verdict/staleness"
 	"driftlock/sim/scenario"

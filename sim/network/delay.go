@@ -2,7 +2,7 @@ package network
 
 import (
 	"driftlock/clock"
-	"driftlock/sim/internal/base/draw"
+	"driftlock/sim/internal/base/prng"
 	"math"
 )
 
@@ -34,11 +34,11 @@ func (d *Delay) sample(random uint64) int64 {
 	}
 	switch d.Law {
 	case Uniform:
-		return draw.Between(random, int64(d.Min), int64(d.Max))
+		return prng.Between(random, int64(d.Min), int64(d.Max))
 	case Exponential:
-		return min(add(int64(d.Min), draw.Exponential(random, int64(d.Mean))), limit)
+		return min(add(int64(d.Min), prng.Exponential(random, int64(d.Mean))), limit)
 	case Pareto:
-		return min(draw.Pareto(random, int64(d.Min)), limit)
+		return min(prng.Pareto(random, int64(d.Min)), limit)
 	}
 	return int64(d.Min)
 }

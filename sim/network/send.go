@@ -3,7 +3,7 @@ package network
 import (
 	"cmp"
 	"driftlock/clock"
-	"driftlock/sim/internal/base/draw"
+	"driftlock/sim/internal/base/prng"
 	"math"
 	"slices"
 )
@@ -103,7 +103,7 @@ type Delivery struct {
 // are a hash of that number, so if it stays the same, each message takes the same time, and either all are lost or none.
 func (n *Network) Send(now int64, m Message) Delivery {
 	l, quiet := n.link(m), now >= n.quietFrom
-	d := Delivery{At: add(now, l.delay(n.random(m, draw.RequestDelay), quiet))}
+	d := Delivery{At: add(now, l.delay(n.random(m, prng.RequestDelay), quiet))}
 	// Most links are undisturbed. Without this condition, a run takes 2 % longer in "bench sim".
 	if l.LossPPM+l.SlowPPM+len(l.cuts)+len(l.rules) > 0 {
 		return n.disturb(d, now, m, l, quiet)
@@ -114,8 +114,8 @@ func (n *Network) Send(now int64, m Message) Delivery {
 // disturb applies losses, slowness, cuts and rules to the delivery of a message.
 func (n *Network) disturb(d Delivery, now int64, m Message, l *link, quiet bool) Delivery {
 	if !quiet {
-		d.Lost = hits(now, n.random(m, draw.RequestLoss), l.LossPPM, l.LossFor, &l.lossEnds)
-		if hits(now, n.random(m, draw.RequestSlow), l.SlowPPM, l.SlowFor, &l.slowEnds) {
+		d.Lost = hits(now, n.random(m, prng.RequestLoss), l.LossPPM, l.LossFor, &l.lossEnds)
+		if hits(now, n.random(m, prng.RequestSlow), l.SlowPPM, l.SlowFor, &l.slowEnds) {
 			d.At = add(d.At, int64(l.SlowBy))
 		}
 	}
@@ -137,7 +137,7 @@ func (n *Network) disturb(d Delivery, now int64, m Message, l *link, quiet bool)
 		return Delivery{Lost: true}
 	}
 	if twice {
-		d.Again = add(d.At, max(1, l.delay(n.random(m, draw.RequestCopy), quiet)))
+		d.Again = add(d.At, max(1, l.delay(n.random(m, prng.RequestCopy), quiet)))
 	}
 	return d
 }
@@ -158,11 +158,11 @@ func (l *link) delay(random uint64, quiet bool) int64 {
 }
 
 // random returns 64 random bits for a message. Purpose is the one for requests.
-func (n *Network) random(m Message, purpose draw.Purpose) uint64 {
+func (n *Network) random(m Message, purpose prng.Purpose) uint64 {
 	if m.Reply {
 		purpose++ // ReplyDelay follows RequestDelay, and so on
 	}
-	return draw.Key(n.seed, purpose, uint64(m.Client), uint64(m.Node), uint64(m.Nth))
+	return prng.Key(n.seed, purpose, uint64(m.Client), uint64(m.Node), uint64(m.Nth))
 }
 
 // hits draws whether a message is hit by a loss or a delay. It hits ppm of a million messages, and
@@ -171,7 +171,7 @@ func hits(now int64, random uint64, ppm int, lasts clock.Duration, ends *int64) 
 	if now < *ends {
 		return true
 	}
-	hit := draw.Below(random, million) < int64(ppm)
+	hit := prng.Below(random, million) < int64(ppm)
 	if hit {
 		*ends = now + int64(lasts)
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"driftlock/internal/job"
-	"driftlock/internal/output"
+	"driftlock/internal/textio/output"
 	"driftlock/sim/internal/sweep"
 	"driftlock/sim/replay/internal/legacy"
 	"driftlock/sim/replay/internal/searchjob"

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"driftlock/internal/job"
-	"driftlock/sim/internal/check/checkjob"
+	"driftlock/sim/internal/search/checkjob"
 
 	"github.com/spf13/cobra"
 )

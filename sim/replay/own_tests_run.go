@@ -16,17 +16,17 @@ import (
 	"strconv"
 	"strings"
 
-	"driftlock/internal/cmdline"
-	"driftlock/internal/gotest"
+	"driftlock/internal/fullsim/gotest"
 	"driftlock/internal/job"
-	"driftlock/internal/output"
-	"driftlock/sim/internal/text/exchange"
+	"driftlock/internal/textio/cmdline"
+	"driftlock/internal/textio/output"
+	"driftlock/sim/internal/replayproto"
 
 	"github.com/spf13/cobra"
 )
 
 // show prints what the test says about its scenario.
-func (t *ownTest) show(cmd *cobra.Command, v view, task exchange.Task) error {
+func (t *ownTest) show(cmd *cobra.Command, v view, task replayproto.Task) error {
 	if err := output.RunPage.Check(v.html); err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func (t *ownTest) show(cmd *cobra.Command, v view, task exchange.Task) error {
 }
 
 // printJSON prints the test's report with the final result. The test may have failed after its report, or have made none.
-func (t *ownTest) printJSON(w io.Writer, a exchange.Answer) error {
+func (t *ownTest) printJSON(w io.Writer, a replayproto.Answer) error {
 	var reported map[string]json.RawMessage
 	if err := json.Unmarshal(a.Report, &reported); err != nil { // null if there is none
 		return err
@@ -78,12 +78,12 @@ func (t *ownTest) printJSON(w io.Writer, a exchange.Answer) error {
 
 // An answer is all that a test has left.
 type answer struct {
-	exchange.Answer
+	replayproto.Answer
 	page []byte // nil: there is none
 }
 
 // ask starts the test, and returns an error unless that has run the scenario.
-func (t *ownTest) ask(cmd *cobra.Command, v view, task exchange.Task) (a answer, err error) {
+func (t *ownTest) ask(cmd *cobra.Command, v view, task replayproto.Task) (a answer, err error) {
 	temp, err := os.MkdirTemp("", "driftlock-replay")
 	if err != nil {
 		return a, err
@@ -125,7 +125,7 @@ func (t *ownTest) sourceInReport() string {
 
 // savedFile returns the scenario's file from the folder of the test, or "" if the scenario is changed or lies elsewhere.
 func (t *ownTest) savedFile() string {
-	place := exchange.Locate(t.source.Name)
+	place := replayproto.Locate(t.source.Name)
 	if place.Dir != t.dir || len(t.source.Set) > 0 {
 		return ""
 	}
@@ -133,16 +133,16 @@ func (t *ownTest) savedFile() string {
 }
 
 // testFlags returns the flags that tell the test binary what to do.
-func (t *ownTest) testFlags(v view, task exchange.Task, answerFile string) ([]string, error) {
+func (t *ownTest) testFlags(v view, task replayproto.Task, answerFile string) ([]string, error) {
 	origin, err := filepath.Abs(t.source.Name)
 	if err != nil {
 		return nil, err
 	}
-	request, err := json.Marshal(exchange.Request{
+	request, err := json.Marshal(replayproto.Request{
 		Task: task, Test: t.name, AnswerFile: answerFile, Origin: origin, Program: t.program(), Args: t.runArgs(), Filter: v.filter,
 	})
-	flags := []string{"-" + exchange.Flag + "=" + string(request), "-driftlock.at=" + v.at.String()}
-	if task != exchange.Diff {
+	flags := []string{"-" + replayproto.Flag + "=" + string(request), "-driftlock.at=" + v.at.String()}
+	if task != replayproto.Diff {
 		return flags, err
 	}
 	if t.source.Scenario.RapidDraws != "" { // rapid tries the saved draws before its random cases
@@ -158,7 +158,7 @@ func (t *ownTest) testFlags(v view, task exchange.Task, answerFile string) ([]st
 // to the test, so those commands must change to its folder.
 func (t *ownTest) program() []string {
 	words := argv()
-	if exchange.IsPacked(t.source.Name) && words[0] == "go" {
+	if replayproto.IsPacked(t.source.Name) && words[0] == "go" {
 		return slices.Insert(words, 1, "-C", t.dir)
 	}
 	return words
@@ -213,7 +213,7 @@ func (t *ownTest) notRun(hasFailed bool) error {
 }
 
 // readAnswer returns what the test has answered. Exit is the result of go test.
-func (t *ownTest) readAnswer(file string, exit error) (a exchange.Answer, err error) {
+func (t *ownTest) readAnswer(file string, exit error) (a replayproto.Answer, err error) {
 	_, hasFailed := errors.AsType[*exec.ExitError](exit)
 	if exit != nil && !hasFailed {
 		return a, exit

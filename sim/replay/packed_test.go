@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"driftlock/internal/testkit"
-	"driftlock/sim/internal/text/exchange"
+	"driftlock/sim/internal/replayproto"
 	"driftlock/sim/scenario"
 )
 
@@ -34,7 +34,7 @@ func replayFromLog(t *testing.T, test, log string) (command string) {
 		t.Fatalf("no line \"No file\" in\n%s", log)
 	}
 	file := "testdata/driftlock/" + test + ".json"
-	ofFile := strings.ReplaceAll(expect(t, "run "+file, 1, loggedFailures[test]), file, exchange.PackedName)
+	ofFile := strings.ReplaceAll(expect(t, "run "+file, 1, loggedFailures[test]), file, replayproto.PackedName)
 	shell(t, "rm -rf testdata")
 	ofLog := expect(t, line[1], 1)
 	if commandRows.ReplaceAllString(ofLog, "") != commandRows.ReplaceAllString(ofFile, "") {
@@ -90,7 +90,7 @@ func TestFailureInFullSimulationReplaysFromItsLog(t *testing.T) {
 }
 
 func TestDamagedPackedScenario(t *testing.T) {
-	word := exchange.Pack(scenario.Plain(2, 3))
+	word := replayproto.Pack(scenario.Plain(2, 3))
 	begin, end := word[:len(word)/2], word[len(word)/2:]
 	for _, args := range []string{begin, begin + " x" + end[2:], begin + "… --test=TestShip", "packed:"} {
 		for _, command := range []string{"run ", "diff ", "shrink "} {
@@ -101,7 +101,7 @@ func TestDamagedPackedScenario(t *testing.T) {
 
 func TestPackedScenarioMayBeWrapped(t *testing.T) {
 	sc := scenario.Plain(2, 3)
-	word := exchange.Pack(sc)
+	word := replayproto.Pack(sc)
 	for _, words := range [][]string{{word + "."}, {word[:80], word[80:160], word[160:] + "."}, {word[:80] + "\r\n\t " + word[80:] + " "}} {
 		var out, errs strings.Builder
 		execute(slices.Concat([]string{"run"}, words, []string{"--print"}), &out, &errs)

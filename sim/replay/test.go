@@ -1,8 +1,8 @@
 package replay
 
 import (
-	"driftlock/internal/gotest"
-	"driftlock/internal/terminal"
+	"driftlock/internal/fullsim/gotest"
+	"driftlock/internal/textio/terminal"
 
 	"github.com/spf13/cobra"
 )

@@ -10,7 +10,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/job"
 	"driftlock/redlock"
-	"driftlock/sim/internal/base/advice"
+	"driftlock/sim/internal/driftfactor"
 	"driftlock/sim/replay/internal/cli"
 	"driftlock/sim/replay/internal/measurement"
 
@@ -25,15 +25,15 @@ type clockFlags struct {
 
 func (f *clockFlags) add(fl *pflag.FlagSet) {
 	cli.Duration(fl, &f.clockError, "clock-error", 0, fmt.Sprintf("how far any clock is ever ahead of or behind true time, such as 50ms. "+
-		"If you leave it out, %v is assumed, unless --clock names a daemon whose limits are known", advice.DefaultError))
-	fl.Var(&f.kind, "clock", "the time daemon that corrects the clocks, or quartz for none: "+strings.Join(advice.Names(advice.Clocks), ", "))
+		"If you leave it out, %v is assumed, unless --clock names a daemon whose limits are known", driftfactor.DefaultError))
+	fl.Var(&f.kind, "clock", "the time daemon that corrects the clocks, or quartz for none: "+strings.Join(driftfactor.Names(driftfactor.Clocks), ", "))
 }
 
 // question returns the question about these clocks, for a lock with the default buffer.
-func (f *clockFlags) question(fl *pflag.FlagSet, ttl time.Duration) advice.Question {
-	q := advice.Question{
-		Error: f.clockError, Clock: advice.Clock(f.kind), TTL: ttl, Buffer: redlock.DefaultDriftBuffer,
-		Assumed: advice.Assumed{TTL: !fl.Changed("ttl")},
+func (f *clockFlags) question(fl *pflag.FlagSet, ttl time.Duration) driftfactor.Question {
+	q := driftfactor.Question{
+		Error: f.clockError, Clock: driftfactor.Clock(f.kind), TTL: ttl, Buffer: redlock.DefaultDriftBuffer,
+		Assumed: driftfactor.Assumed{TTL: !fl.Changed("ttl")},
 	}
 	if !fl.Changed("clock-error") {
 		return q.WithUnknownError()
@@ -55,7 +55,7 @@ func (f *clockFlags) defaultTo(m *measurement.Result, fl *pflag.FlagSet) {
 		return
 	}
 	if m.StatedClock != "" {
-		kind, _ := advice.FindClock(m.StatedClock, advice.Clocks) // measurement.Load has checked it
+		kind, _ := driftfactor.FindClock(m.StatedClock, driftfactor.Clocks) // measurement.Load has checked it
 		f.kind, fl.Lookup("clock").Changed = clockKind(kind), true
 	}
 	if m.StatedError != nil {
@@ -64,7 +64,7 @@ func (f *clockFlags) defaultTo(m *measurement.Result, fl *pflag.FlagSet) {
 }
 
 // A clockKind is the value of --clock.
-type clockKind advice.Clock
+type clockKind driftfactor.Clock
 
 func (k *clockKind) Type() string   { return "kind" }
 func (k *clockKind) String() string { return k.Name }
@@ -74,14 +74,14 @@ func (k *clockKind) Set(name string) error {
 	if name == "systemd-timesyncd" {
 		name = "timesyncd"
 	}
-	kind, err := advice.FindClock(name, advice.Clocks)
+	kind, err := driftfactor.FindClock(name, driftfactor.Clocks)
 	*k = clockKind(kind)
 	return err
 }
 
 // withLargestSlewed returns q with the largest error that its kind of clock, as installed, corrects without a step.
-func withLargestSlewed(q advice.Question) advice.Question {
-	q.Error, q.AnyError, q.Assumed.Error = cmp.Or(q.Clock.Jump, advice.Unbounded), false, false
+func withLargestSlewed(q driftfactor.Question) driftfactor.Question {
+	q.Error, q.AnyError, q.Assumed.Error = cmp.Or(q.Clock.Jump, driftfactor.Unbounded), false, false
 	return q
 }
 
@@ -99,7 +99,7 @@ func (t *tuner) listClocks() error {
 	var premises strings.Builder
 	table := tabwriter.NewWriter(paragraphs(t.cmd), 0, 0, 3, ' ', 0)
 	fmt.Fprintf(table, "clock\twhat corrects it\tfactor for any error that it slews (TTL %v)\n", q.TTL)
-	for _, c := range advice.Clocks {
+	for _, c := range driftfactor.Clocks {
 		q.Clock = c
 		if q = q.WithUnknownError(); !q.AnyError {
 			q = withLargestSlewed(q)

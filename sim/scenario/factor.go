@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"driftlock/internal/input" // Not simulated: it only parses text.
+	"driftlock/internal/textio/input" // Not simulated: it only parses text.
 )
 
 // FactorPPB reads a drift factor such as "0.01", and returns it in parts per billion, rounded up. The factor may have

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"driftlock/clock"
-	"driftlock/internal/input"             // Not simulated: text is parsed before a run.
+	"driftlock/internal/textio/input"      // Not simulated: text is parsed before a run.
 	"driftlock/sim/internal/base/jsonfile" // Not simulated: the same.
 )
 

@@ -9,8 +9,8 @@ import (
 	"driftlock/clock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"driftlock/sim"
-	"driftlock/sim/internal/check/judge"
+	"driftlock/sim/internal/judge"
 	"driftlock/sim/scenario"
 )
 

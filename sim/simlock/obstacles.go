@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/service/redis/server"
+	"driftlock/sim/internal/usercode/redis/server"
 )
 
 // An obstacle keeps a lock from being tested. Many properties would fail by it and blame the lock, and others would pass

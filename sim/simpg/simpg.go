@@ -14,8 +14,8 @@ import (
 
 	"driftlock/sim"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/service/sql/attach"
-	"driftlock/sim/internal/service/sql/postgres"
+	"driftlock/sim/internal/usercode/sql/attach"
+	"driftlock/sim/internal/usercode/sql/postgres"
 	"driftlock/sim/simtest"
 )
 

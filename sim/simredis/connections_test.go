@@ -13,7 +13,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim"
-	"driftlock/sim/internal/service/redis/resp"
+	"driftlock/sim/internal/usercode/redis/resp"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"

@@ -8,7 +8,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim"
-	"driftlock/sim/internal/run/runner"
+	"driftlock/sim/internal/driver/runner"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"

@@ -7,10 +7,10 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
-	"driftlock/sim/internal/check/judge"
-	"driftlock/sim/internal/check/report"
-	"driftlock/sim/internal/check/search"
-	"driftlock/sim/internal/space"
+	"driftlock/sim/internal/generate/space"
+	"driftlock/sim/internal/judge"
+	"driftlock/sim/internal/report"
+	"driftlock/sim/internal/search"
 	"driftlock/sim/scenario"
 )
 

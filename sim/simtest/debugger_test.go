@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/cmdline"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
+	"driftlock/internal/textio/cmdline"
 )
 
 // TestDelveStopsAtTheStruckCall debugs testdata/debugged, in an ordinary build and on machines.

@@ -13,11 +13,11 @@ import (
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/check/judge"
-	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/text/exchange"
-	"driftlock/sim/internal/text/page"
+	"driftlock/sim/internal/replayproto"
+	"driftlock/sim/internal/report"
+	"driftlock/sim/internal/report/page"
 	"driftlock/sim/scenario"
 	"driftlock/sim/tune"
 )
@@ -87,7 +87,7 @@ func exportsOf(t *testing.T, o *outcome.Outcome) map[string]sim.Scenario {
 	}
 	exports := map[string]sim.Scenario{
 		"the page":        must(scenario.Parse("page", []byte(html.UnescapeString(scenarioOfPage.FindStringSubmatch(text.String())[1])))),
-		"the packed word": must(exchange.Unpack(exchange.Pack(report.ForFile(o)))),
+		"the packed word": must(replayproto.Unpack(replayproto.Pack(report.ForFile(o)))),
 	}
 
 	replace := func(sc *sim.Scenario) { *sc = o.Scenario.Clone() }

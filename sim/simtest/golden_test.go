@@ -11,7 +11,7 @@ import (
 	"driftlock/internal/testkit/recorded"
 	"driftlock/redlock"
 	"driftlock/sim"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"driftlock/sim"
-	"driftlock/sim/internal/check/judge"
+	"driftlock/sim/internal/judge"
 	"driftlock/sim/simtest/internal/reporting"
 )
 

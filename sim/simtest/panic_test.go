@@ -8,11 +8,11 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
-	"driftlock/sim/internal/check/diagnosis"
-	"driftlock/sim/internal/check/judge"
-	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/diagnosis"
+	"driftlock/sim/internal/generate/space"
+	"driftlock/sim/internal/judge"
+	"driftlock/sim/internal/report"
 	"driftlock/sim/internal/shrink"
-	"driftlock/sim/internal/space"
 )
 
 // TestOwnFrames: a printed stack contains only the code of the workload, from where it

@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"driftlock/clock"
-	"driftlock/internal/cmdline"
 	"driftlock/internal/testkit/machines"
+	"driftlock/internal/textio/cmdline"
 	"driftlock/sim"
-	"driftlock/sim/internal/check/judge"
-	"driftlock/sim/internal/check/report"
-	"driftlock/sim/internal/text/page"
+	"driftlock/sim/internal/judge"
+	"driftlock/sim/internal/report"
+	"driftlock/sim/internal/report/page"
 	"driftlock/sim/simtest/internal/reporting"
 )
 

@@ -7,7 +7,7 @@ import (
 	"driftlock/sim/internal/run/inputs"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/service/scheduler"
+	"driftlock/sim/internal/usercode/scheduler"
 )
 
 // probeGap is the least time before a probe. An HTTP client notices in it that its idle connections are gone.

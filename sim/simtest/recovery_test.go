@@ -14,18 +14,18 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/overlay/hooks"
+	"driftlock/internal/runtimehook"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/check/diagnosis"
-	"driftlock/sim/internal/check/judge"
-	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/diagnosis"
+	"driftlock/sim/internal/generate/space"
+	"driftlock/sim/internal/judge"
+	"driftlock/sim/internal/report"
+	"driftlock/sim/internal/report/page"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/space"
-	"driftlock/sim/internal/text/page"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -249,7 +249,7 @@ func TestCorrectServicesRecover(t *testing.T) {
 	for name, w := range correct {
 		// These two don't return when they are shut down, which only older spaces allow.
 		stuck := name == "sleeps without a context" || name == "another machine ends the work"
-		needsImport := name == "a deadline of package context" && !hooks.Enabled() // it mixes the machine's clock with package time
+		needsImport := name == "a deadline of package context" && !runtimehook.Enabled() // it mixes the machine's clock with package time
 		if !stuck && !needsImport && scenarioCount(0, 1) > 0 {
 			passes(name, w, simtest.Control(false))
 		}

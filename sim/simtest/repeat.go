@@ -11,7 +11,7 @@ import (
 	"driftlock/sim/internal/run/inputs"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/service/scheduler"
+	"driftlock/sim/internal/usercode/scheduler"
 	"driftlock/sim/scenario"
 )
 

@@ -115,7 +115,7 @@ func replayOtherFigures(t *testing.T) {
 
 func TestReplayComparesFiguresOnlyForSteps(t *testing.T) {
 	d := newDesk(t, "other figures")
-	file, err := filepath.Abs("../internal/base/catalog/chrony-slew.json")
+	file, err := filepath.Abs("../internal/generate/catalog/chrony-slew.json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,14 +9,14 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/internal/cmdline"
 	"driftlock/internal/job"
+	"driftlock/internal/textio/cmdline"
 	"driftlock/sim"
-	"driftlock/sim/internal/base/advice"
-	"driftlock/sim/internal/check/judge"
-	"driftlock/sim/internal/check/progress"
+	"driftlock/sim/internal/driftfactor"
+	engine "driftlock/sim/internal/generate/space"
+	"driftlock/sim/internal/judge"
+	"driftlock/sim/internal/report/progress"
 	"driftlock/sim/internal/run/world"
-	engine "driftlock/sim/internal/space"
 	"driftlock/sim/internal/sweep"
 	"driftlock/sim/tune/grid"
 )
@@ -66,7 +66,7 @@ func (e Experiment) Run(ctx context.Context) (*grid.Grid, error) {
 	}
 	s.AssumeOscillators()
 	if s.Axis(sweep.Drift).Values == nil {
-		s.SetClocks(advice.Question{Error: advice.DefaultError})
+		s.SetClocks(driftfactor.Question{Error: driftfactor.DefaultError})
 		s.LacksClocks = true
 	}
 	if e.Workload != nil && s.Axis(sweep.Clients).Values == nil {
@@ -181,7 +181,7 @@ func (e Experiment) sweep() (*sweep.Sweep, error) {
 	s := &sweep.Sweep{Jobs: e.Jobs, Options: e.Options, Scale: e.turn}
 	s.Runs = uint64(cmp.Or(e.Runs, sweep.DefaultRuns))
 	s.Seed = cmp.Or(e.Seed, 1)
-	s.Caller = advice.Experiment
+	s.Caller = driftfactor.Experiment
 	for _, d := range e.Axes {
 		if d == nil {
 			return nil, errors.New("an axis is nil")

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/base/advice"
+	"driftlock/sim/internal/driftfactor"
 )
 
 // A Clock is a kind of clock, and how it is corrected when it is wrong.
@@ -17,12 +17,14 @@ type Clock struct {
 
 // Clocks are the clocks that have a name: quartz, chrony, chrony-limited, ntpd and timesyncd. The limits are those
 // of docs/reference/drift-math.md.
-var Clocks = convertClocks[Clock](advice.Clocks)
+var Clocks = convertClocks[Clock](driftfactor.Clocks)
 
 // ClockNames are the names of Clocks.
-func ClockNames() (names []string) { return advice.Names(convertClocks[advice.Clock](Clocks)) }
+func ClockNames() (names []string) {
+	return driftfactor.Names(convertClocks[driftfactor.Clock](Clocks))
+}
 
-func convertClocks[To, From Clock | advice.Clock](clocks []From) (converted []To) {
+func convertClocks[To, From Clock | driftfactor.Clock](clocks []From) (converted []To) {
 	for _, c := range clocks {
 		converted = append(converted, To(c))
 	}

@@ -11,7 +11,7 @@ import (
 
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
-	"driftlock/sim/internal/space"
+	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/simtest"
 	"driftlock/sim/tune"
 	"driftlock/sim/tune/grid"

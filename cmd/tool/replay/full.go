@@ -12,9 +12,9 @@ import (
 	"syscall"
 	"time"
 
-	"driftlock/internal/cmdline"
-	"driftlock/internal/gotest"
-	"driftlock/internal/overlay"
+	"driftlock/internal/fullsim/gotest"
+	"driftlock/internal/fullsim/overlay"
+	"driftlock/internal/textio/cmdline"
 )
 
 const fullPackage = "driftlock/cmd/replay"

@@ -10,8 +10,8 @@ import (
 	"os/signal"
 	"syscall"
 
-	"driftlock/internal/cmdline"
-	"driftlock/internal/gotest"
+	"driftlock/internal/fullsim/gotest"
+	"driftlock/internal/textio/cmdline"
 )
 
 func main() {

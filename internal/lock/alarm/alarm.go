@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/lock/simhook"
+	"driftlock/internal/simhook"
 
 	"github.com/jonboulle/clockwork"
 )

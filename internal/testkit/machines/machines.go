@@ -5,14 +5,14 @@ package machines
 import (
 	"testing"
 
-	"driftlock/internal/overlay/hooks"
+	"driftlock/internal/runtimehook"
 	"driftlock/internal/testkit"
 )
 
 // Need skips a test unless it runs under "replay test".
 func Need(t testing.TB) {
 	t.Helper()
-	if !hooks.Enabled() {
+	if !runtimehook.Enabled() {
 		testkit.Skip(t, "tests that need machines: use go run ./cmd/replay test")
 	}
 }
@@ -20,7 +20,7 @@ func Need(t testing.TB) {
 // Exclude skips a test under "replay test", because it is about what plain "go test" does.
 func Exclude(t testing.TB) {
 	t.Helper()
-	if hooks.Enabled() {
+	if runtimehook.Enabled() {
 		t.Skip(`it is about "go test"`)
 	}
 }
@@ -28,7 +28,7 @@ func Exclude(t testing.TB) {
 // Thorough is testkit.Thorough for a test that .ci/run is to run on machines too. There it never skips.
 func Thorough(t testing.TB) {
 	t.Helper()
-	if !hooks.Enabled() {
+	if !runtimehook.Enabled() {
 		testkit.Thorough(t)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"runtime"
 	"testing"
 
-	"driftlock/internal/overlay/hooks"
+	"driftlock/internal/runtimehook"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -19,7 +19,7 @@ import (
 func Reference(t testing.TB, file, got string, again func() string) (want string, differs Reporter) {
 	t.Helper()
 	_, goRedis := requiredVersions(t)
-	hasOtherOrder := hooks.Enabled() && !isPlatform(t)
+	hasOtherOrder := runtimehook.Enabled() && !isPlatform(t)
 	if redis.Version() == goRedis && !hasOtherOrder { // the timeouts and retries of go-redis are a part of a run
 		return Text(t, file, got), func(difference string) {
 			t.Helper()

@@ -29,7 +29,7 @@ func switchedCode(t *testing.T, code map[string]string, bugs []*bug) map[string]
 	byFile := map[string][]*bug{}
 	for _, b := range bugs {
 		// Go's build cache does not know the variable, and would keep what a bug in a tool has built.
-		isInBuildTool := within("driftlock/"+b.file, "internal/overlay", "cmd/tool")
+		isInBuildTool := within("driftlock/"+b.file, "internal/fullsim/overlay", "cmd/tool")
 		if b.matches == 1 && !b.has(rebuilt) && !isInBuildTool {
 			byFile[b.file] = append(byFile[b.file], b)
 		}

@@ -83,7 +83,7 @@ func receiverOf(function *ast.FuncDecl) string {
 func placesInLock(t *testing.T, wanted func(ast.Node) bool) (places []place) {
 	for _, file := range goFiles(t) {
 		isLock := within("driftlock/"+file, "redlock", "clock", "internal/lock")
-		if !isLock || within("driftlock/"+file, "internal/lock/simhook") || strings.HasSuffix(file, "_test.go") {
+		if !isLock || strings.HasSuffix(file, "_test.go") {
 			continue
 		}
 		for name, code := range declarations(t, file) {

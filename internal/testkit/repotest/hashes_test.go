@@ -49,7 +49,7 @@ func hashes(t *testing.T, seeds uint64) (lines []string) {
 		}
 		return h.Hash()
 	}
-	files, err := filepath.Glob("sim/internal/base/catalog/*.json")
+	files, err := filepath.Glob("sim/internal/generate/catalog/*.json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"driftlock/internal/lock/protocol"
-	"driftlock/internal/lock/simhook"
+	"driftlock/internal/simhook"
 )
 
 // requireDate is how a Redis node treats a token that was not taken from the date, because a wrapper has hidden the node

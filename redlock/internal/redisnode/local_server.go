@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/lock/simhook"
+	"driftlock/internal/simhook"
 
 	"github.com/redis/go-redis/v9"
 )

@@ -9,8 +9,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/testkit"
+	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/space"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )

@@ -6,7 +6,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/arith"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )

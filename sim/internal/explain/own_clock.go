@@ -5,7 +5,7 @@ import (
 
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/history/event"
 	"driftlock/sim/scenario"
 )
 

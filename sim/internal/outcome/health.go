@@ -8,9 +8,9 @@ import (
 
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/lockop"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 	"driftlock/sim/internal/outcome/target"
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/inputs"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/verdict"

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"driftlock/sim/internal/run/callsite"
+	"driftlock/sim/internal/goruntime/callsite"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/space"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )

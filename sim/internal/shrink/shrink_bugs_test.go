@@ -11,10 +11,10 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/flaw"
+	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/shrink"
-	"driftlock/sim/internal/space"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )

@@ -11,10 +11,10 @@ import (
 
 	"driftlock/clock"
 	"driftlock/internal/testkit"
+	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/shrink"
-	"driftlock/sim/internal/space"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
@@ -78,7 +78,7 @@ func inTime(t *testing.T, sc scenario.Scenario, keep scenario.Invariant) bool {
 func TestShrinkCatalogue(t *testing.T) {
 	testkit.Thorough(t)
 	t.Parallel()
-	files, err := filepath.Glob("../base/catalog/*.json")
+	files, err := filepath.Glob("../generate/catalog/*.json")
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
 	}

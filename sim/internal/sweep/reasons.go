@@ -6,7 +6,7 @@ import (
 	"cmp"
 	"strings"
 
-	"driftlock/sim/internal/check/coverage"
+	"driftlock/sim/internal/coverage"
 	"driftlock/sim/tune/grid"
 )
 

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"driftlock/internal/job"
-	"driftlock/internal/output"
+	"driftlock/internal/textio/output"
 	"driftlock/sim/internal/sweep/reportpage"
 	"driftlock/sim/tune/grid"
 )

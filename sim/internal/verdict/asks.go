@@ -1,8 +1,8 @@
 package verdict
 
 import (
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 )
 
 // askLists sorts Checker.asks by client, so that the search for the lock of a write does not read the whole run.

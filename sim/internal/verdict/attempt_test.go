@@ -2,7 +2,7 @@ package verdict
 
 import (
 	"driftlock/redlock"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/scenario"
 	"testing"
 	"time"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sort"
 
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
 )
 
 // A holder is a client that has had the lock on a key.

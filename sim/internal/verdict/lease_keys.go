@@ -4,8 +4,8 @@ import (
 	"iter"
 	"slices"
 
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 	"driftlock/sim/scenario"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/scenario"
 )
 

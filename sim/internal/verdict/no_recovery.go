@@ -8,8 +8,8 @@ import (
 
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/lockop"
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/scenario"
 )

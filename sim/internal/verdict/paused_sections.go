@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/history/event"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"

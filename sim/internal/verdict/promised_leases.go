@@ -10,8 +10,8 @@ import (
 	"driftlock/clock"
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 	"driftlock/sim/scenario"
 )
 

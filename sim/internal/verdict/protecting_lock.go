@@ -3,8 +3,8 @@ package verdict
 import (
 	"slices"
 
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 )
 
 // This file finds the lock that should protect a write to a resource, which the code doesn't name. Say that c1 takes "worker:c1",

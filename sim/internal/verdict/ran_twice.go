@@ -3,8 +3,8 @@ package verdict
 import (
 	"slices"
 
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 	"driftlock/sim/scenario"
 )
 

@@ -8,8 +8,8 @@ import (
 	"driftlock/internal/lock/defaults"
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 	"driftlock/sim/internal/run/machine"
 	"driftlock/sim/scenario"
 )

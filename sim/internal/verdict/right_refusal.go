@@ -8,8 +8,8 @@ import (
 	"driftlock/clock"
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/lockop"
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 )
 
 // A run in which nobody gets the lock usually shows nothing. This file finds the exception: a client asks for a TTL of

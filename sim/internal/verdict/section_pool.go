@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 )
 
 // A pool counts the open sections of one name. Thousands may be open at once, so they are compared with each other only when

@@ -2,7 +2,7 @@ package verdict
 
 import (
 	"driftlock/sim/internal/base/arith"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/scenario"
 )
 

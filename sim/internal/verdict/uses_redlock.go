@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"driftlock/sim/internal/base/lockop"
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 	"driftlock/sim/scenario"
 )
 

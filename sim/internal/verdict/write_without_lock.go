@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"driftlock/sim/internal/base/arith"
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 	"driftlock/sim/scenario"
 )
 

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 	"driftlock/sim/scenario"
 )
 

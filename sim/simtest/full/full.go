@@ -15,13 +15,13 @@ package full
 import (
 	"testing"
 
-	"driftlock/internal/overlay/hooks"
-	"driftlock/sim/internal/run/fullmode"
+	"driftlock/internal/runtimehook"
+	"driftlock/sim/internal/goruntime/fullmode"
 	"driftlock/sim/simtest/full/internal/handover"
 )
 
 func init() {
-	if testing.Testing() && !hooks.Enabled() {
+	if testing.Testing() && !runtimehook.Enabled() {
 		fullmode.Refusal = handover.Run()
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/base/advice"
+	"driftlock/sim/internal/driftfactor"
 	"driftlock/sim/scenario"
 )
 
@@ -119,11 +119,11 @@ func (cs cells) withoutOverlap(axis string) string {
 
 // zeros has a sentence, after a space, for each place on an axis at which the margin changes its sign.
 func (cs cells) zeros(axis string) (sentences string) {
-	var samples []advice.Sample
+	var samples []driftfactor.Sample
 	for _, c := range cs {
-		samples = append(samples, advice.Sample{Text: c.At[axis].Text, Number: c.At[axis].Number, Margin: c.WorstMargin})
+		samples = append(samples, driftfactor.Sample{Text: c.At[axis].Text, Number: c.At[axis].Number, Margin: c.WorstMargin})
 	}
-	for _, zero := range advice.Zeros(samples) {
+	for _, zero := range driftfactor.Zeros(samples) {
 		if zero.Text != "" {
 			const format = " The margin crosses zero at about %s (interpolated between %s and %s)."
 			sentences += fmt.Sprintf(format, zero.Text, zero.From.Text, zero.To.Text)

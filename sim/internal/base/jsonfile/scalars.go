@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/input"
+	"driftlock/internal/textio/input"
 	"driftlock/sim/internal/base/bytetext"
 )
 

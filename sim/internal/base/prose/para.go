@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"driftlock/internal/terminal"
+	"driftlock/internal/textio/terminal"
 )
 
 // Para writes text in lines of at most 80 columns, the first after head and the others

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/terminal"
+	"driftlock/internal/textio/terminal"
 )
 
 // If returns a clause if a condition holds, and otherwise "".

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"driftlock/sim/internal/base/draw"
+	"driftlock/sim/internal/base/prng"
 )
 
 // This file writes tapes as a scenario has them. A field is a word in hexadecimal, or a run: "1f*100" is 100 times the word
@@ -31,7 +31,7 @@ func (t Tape) String() string {
 		key := keyOf(t[0])
 		if same := t.prefix(func() uint64 { return t[0] }); same >= shortestRun {
 			field, n = fmt.Sprint(field, repeats, same), same
-		} else if random := t.prefix(new(draw.NewStream(key)).Next); random >= shortestRun {
+		} else if random := t.prefix(new(prng.NewStream(key)).Next); random >= shortestRun {
 			field, n = fmt.Sprintf("%x%s%d", key, streams, random), random
 		}
 		fields, t = append(fields, field), t[n:]
@@ -47,7 +47,7 @@ func (t Tape) prefix(next func() uint64) (n int) {
 	return n
 }
 
-// keyOf returns the key of the draw.Stream that begins with a word. It undoes each step of SplitMix64.
+// keyOf returns the key of the prng.Stream that begins with a word. It undoes each step of SplitMix64.
 func keyOf(word uint64) uint64 {
 	word = (word ^ word>>31 ^ word>>62) * 0x319642b2d24d8ec3
 	word = (word ^ word>>27 ^ word>>54) * 0x96de1b173f119089
@@ -109,7 +109,7 @@ func Parse(text string) (t Tape, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		random := draw.NewStream(r.word)
+		random := prng.NewStream(r.word)
 		for range r.count {
 			if r.isStream {
 				t = append(t, random.Next())

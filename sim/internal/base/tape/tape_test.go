@@ -7,13 +7,13 @@ import (
 	"testing"
 
 	"driftlock/internal/testkit"
-	"driftlock/sim/internal/base/draw"
+	"driftlock/sim/internal/base/prng"
 
 	"pgregory.net/rapid"
 )
 
 func randomWords(key uint64, n int) (t Tape) {
-	random := draw.NewStream(key)
+	random := prng.NewStream(key)
 	for range n {
 		t = append(t, random.Next())
 	}

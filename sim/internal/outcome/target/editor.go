@@ -7,8 +7,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/space"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )

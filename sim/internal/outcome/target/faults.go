@@ -7,8 +7,8 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/base/lockop"
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 	"driftlock/sim/internal/run/notes"
 	"driftlock/sim/scenario"
 )

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
 )
 
 func TestExcerptKeepsTheWrongValue(t *testing.T) {

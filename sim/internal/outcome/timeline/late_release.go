@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"driftlock/sim/internal/base/lockop"
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 	"driftlock/sim/internal/verdict"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/sim/internal/run/callinfo"
+	"driftlock/sim/internal/history/callinfo"
 	"driftlock/sim/scenario"
 )
 

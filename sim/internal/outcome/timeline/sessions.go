@@ -5,8 +5,8 @@ import (
 	"regexp"
 	"slices"
 
-	"driftlock/sim/internal/run/callinfo"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/callinfo"
 	"driftlock/sim/scenario"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"unicode"
 
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 )
 
 // This file finds the requests about the thing that has failed. The failure's message names it, as in "job2 is not done", or an

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/sim/internal/run/callinfo"
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/callinfo"
+	"driftlock/sim/internal/history/event"
 )
 
 // This file finds what the code has seen of the faults.

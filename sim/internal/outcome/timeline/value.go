@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
 )
 
 // wayOfValue follows a wrong value backwards from the request whose check has failed: the read by which its handler has got the

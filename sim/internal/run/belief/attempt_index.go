@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"driftlock/redlock"
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 )
 
 // An attemptIndex has the locks that processes have wanted and their attempts, as of some event. A waiter makes thousands of

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/sim/internal/run/racedetector"
+	"driftlock/sim/internal/goruntime/racedetector"
 )
 
 // A Claim is a lock that a process believes it has.

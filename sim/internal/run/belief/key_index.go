@@ -4,8 +4,8 @@ import (
 	"iter"
 	"slices"
 
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 )
 
 // A keyIndex has what each process has done with each key, as of some event. A long run calls Holds thousands of times,

@@ -7,9 +7,9 @@ import (
 
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/lockop"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 	"driftlock/sim/internal/run/cluster"
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
 )
 
 // Process.Holds is given only a key and a deadline, but the verdict must know which lock the caller means. This file finds that

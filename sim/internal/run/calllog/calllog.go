@@ -6,8 +6,8 @@ package calllog
 import (
 	"sync/atomic"
 
-	"driftlock/sim/internal/run/callsite"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/goruntime/callsite"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/run/notes"
 )
 

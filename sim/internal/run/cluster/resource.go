@@ -2,8 +2,8 @@ package cluster
 
 import (
 	"driftlock/redlock"
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 	"driftlock/sim/network"
 )
 

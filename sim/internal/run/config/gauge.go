@@ -3,7 +3,7 @@ package config
 import (
 	"sync/atomic"
 
-	"driftlock/sim/internal/run/callsite"
+	"driftlock/sim/internal/goruntime/callsite"
 )
 
 // A Gauge shows a run on machines to a goroutine outside it. It changes nothing in the run.

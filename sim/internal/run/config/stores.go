@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/run/callinfo"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/callinfo"
 	"driftlock/sim/scenario"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
-	"driftlock/sim/internal/run/event"
+	"driftlock/sim/internal/history/event"
 )
 
 // A node stores only strings. For a key of another type, the protocol stores a placeholder there.

@@ -19,9 +19,9 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/run/callinfo"
-	"driftlock/sim/internal/run/callsite"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/goruntime/callsite"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/callinfo"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"

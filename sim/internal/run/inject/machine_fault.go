@@ -7,8 +7,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/run/event"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/history/event"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/scenario"

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/goruntime/callsite"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/run/calllog"
-	"driftlock/sim/internal/run/callsite"
 	"driftlock/sim/internal/run/cluster"
-	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/notes"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/world"

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/run/debugger"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/goruntime/debugger"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/scenario"
 )

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/base/draw"
 	"driftlock/sim/internal/base/drawn"
+	"driftlock/sim/internal/base/prng"
 	"driftlock/sim/internal/run/rules"
 )
 
@@ -27,7 +27,7 @@ var paces = []time.Duration{0, 0, 10 * time.Millisecond, time.Second, time.Secon
 // mixOf draws that of the run: all actions in a quarter of the runs, and otherwise about half of them. In another quarter,
 // one of those is chosen three times as often as the others together.
 func (s *Source) mixOf(names []string) mix {
-	below := func(label string, n int) int64 { return draw.Below(s.key("mix", label, 0), int64(n)) }
+	below := func(label string, n int) int64 { return prng.Below(s.key("mix", label, 0), int64(n)) }
 	const all, repeats = 0, 1
 	form, favourite := below("form", 4), names[below("favourite", len(names))]
 	m := mix{longest: 16, pace: clock.Duration(paces[below("pace", len(paces))])}
@@ -52,20 +52,20 @@ func (s *Source) mixOf(names []string) mix {
 }
 
 func (m mix) sequence(key uint64) (actions []drawn.Action) {
-	random := draw.NewStream(key)
+	random := prng.NewStream(key)
 	for range m.length(&random) {
-		name := m.choices[draw.Below(random.Next(), int64(len(m.choices)))]
-		actions = append(actions, drawn.Action{Name: name, After: m.pace * clock.Duration(draw.Below(random.Next(), 4))})
+		name := m.choices[prng.Below(random.Next(), int64(len(m.choices)))]
+		actions = append(actions, drawn.Action{Name: name, After: m.pace * clock.Duration(prng.Below(random.Next(), 4))})
 	}
 	return actions
 }
 
-func (m mix) length(random *draw.Stream) int64 {
+func (m mix) length(random *prng.Stream) int64 {
 	if m.mean == 0 {
-		return 1 + draw.Below(random.Next(), m.longest)
+		return 1 + prng.Below(random.Next(), m.longest)
 	}
 	n := int64(1)
-	for draw.Below(random.Next(), m.mean) > 0 {
+	for prng.Below(random.Next(), m.mean) > 0 {
 		n++
 	}
 	return n

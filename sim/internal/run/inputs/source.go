@@ -9,11 +9,11 @@ import (
 	"strings"
 	"sync"
 
-	"driftlock/sim/internal/base/draw"
 	"driftlock/sim/internal/base/drawn"
+	"driftlock/sim/internal/base/prng"
 	"driftlock/sim/internal/base/tape"
-	"driftlock/sim/internal/run/callsite"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/goruntime/callsite"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/scenario"
 )
 
@@ -105,7 +105,7 @@ func (s *Source) key(name, label string, nth int) uint64 {
 }
 
 func keyOf(seed uint64, name, label string, nth int) uint64 {
-	return draw.Key(seed, draw.Choice, uint64(history.Hash(0).Text(name)), uint64(history.Hash(0).Text(label)), uint64(nth)+1)
+	return prng.Key(seed, prng.Choice, uint64(history.Hash(0).Text(name)), uint64(history.Hash(0).Text(label)), uint64(nth)+1)
 }
 
 // roleOf returns the name of the process whose draws a process repeats.
@@ -165,7 +165,7 @@ func (from origin) decode(generator tape.Decoder) (made any, words tape.Tape, er
 			return made, words, err
 		}
 	}
-	random := draw.NewStream(from.key)
+	random := prng.NewStream(from.key)
 	for range tries {
 		made, words, err = generator.Extend(nil, random.Next, tape.MostRandom)
 		if err != tape.ErrRejected {

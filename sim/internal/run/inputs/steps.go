@@ -9,7 +9,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/drawn"
-	"driftlock/sim/internal/run/callsite"
+	"driftlock/sim/internal/goruntime/callsite"
 )
 
 // This file runs the steps of a sequence, and notes what became of each.

@@ -3,7 +3,7 @@ package notes
 import (
 	"slices"
 
-	"driftlock/sim/internal/run/callsite"
+	"driftlock/sim/internal/goruntime/callsite"
 )
 
 // A Visit is one arrival of a client's code at a Point. Its times are true time.

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/sim/internal/run/callsite"
+	"driftlock/sim/internal/goruntime/callsite"
 )
 
 // This file has what a run notes about code that still waits at the end of its recovery period.

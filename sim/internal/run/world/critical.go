@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"driftlock/redlock"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/scenario"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/run/rules"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/run/cluster"
-	"driftlock/sim/internal/run/history"
 )
 
 // An Injector injects the aimed faults of a world's scenario. Package inject implements it.

@@ -5,8 +5,8 @@ import (
 	"math/bits"
 	"slices"
 
-	"driftlock/sim/internal/base/draw"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/base/prng"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/run/inputs"
 	"driftlock/sim/internal/run/notes"
 	"driftlock/sim/scenario"
@@ -83,7 +83,7 @@ func (p *Process) Rand(label string, below int64) int64 {
 		}
 	}
 	hash := uint64(history.Hash(0).Text(label))
-	return draw.Below(draw.Key(seed, draw.ProcessRand, uint64(client)<<16|uint64(p.n), hash, nth), below)
+	return prng.Below(prng.Key(seed, prng.ProcessRand, uint64(client)<<16|uint64(p.n), hash, nth), below)
 }
 
 // countRand returns the number of a draw among those with its label, and how many bits the choices of the process have so far.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/run/callsite"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/goruntime/callsite"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/run/simerr"
 )
 

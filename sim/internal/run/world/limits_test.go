@@ -10,7 +10,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
-	"driftlock/sim/internal/run/runner"
+	"driftlock/sim/internal/driver/runner"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/scenario"
 )

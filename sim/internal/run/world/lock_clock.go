@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/lock/simhook"
+	"driftlock/internal/simhook"
 	"driftlock/redlock"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/scenario"
 
 	"github.com/jonboulle/clockwork"

@@ -3,7 +3,7 @@ package world
 import (
 	"time"
 
-	"driftlock/internal/lock/simhook"
+	"driftlock/internal/simhook"
 
 	"github.com/jonboulle/clockwork"
 )

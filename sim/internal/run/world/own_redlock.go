@@ -2,7 +2,7 @@ package world
 
 import (
 	"driftlock/clock"
-	"driftlock/internal/lock/simhook"
+	"driftlock/internal/simhook"
 	"driftlock/redlock"
 
 	"github.com/jonboulle/clockwork"

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"driftlock/sim/internal/base/lockop"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
 )
 
 // This file decides on whose behalf a resource is used. Say that c1 holds a lock, and sends an order through a gateway to a

@@ -1,8 +1,8 @@
 package world
 
 import (
+	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/run/config"
-	"driftlock/sim/internal/run/history"
 )
 
 // Rules returns what the options of package simtest have set for the run.

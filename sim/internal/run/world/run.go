@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"driftlock/redlock"
+	"driftlock/sim/internal/goruntime/callsite"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/run/belief"
 	"driftlock/sim/internal/run/calllog"
-	"driftlock/sim/internal/run/callsite"
 	"driftlock/sim/internal/run/cluster"
 	"driftlock/sim/internal/run/config"
-	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/simerr"
 	"driftlock/sim/scenario"
 )

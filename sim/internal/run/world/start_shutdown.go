@@ -7,8 +7,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/run/cluster"
-	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/scenario"
 )

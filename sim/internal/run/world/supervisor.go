@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/run/cluster"
-	"driftlock/sim/internal/run/history"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/simerr"
 	"driftlock/sim/network"

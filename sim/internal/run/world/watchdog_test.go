@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"driftlock/redlock"
+	"driftlock/sim/internal/driver/runner"
 	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/run/runner"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/scenario"
 

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"driftlock/sim/internal/base/advice"
-	"driftlock/sim/internal/text/web"
+	"driftlock/sim/internal/driftfactor"
+	"driftlock/sim/internal/report/web"
 	"driftlock/sim/tune/grid"
 )
 
@@ -112,12 +112,12 @@ func boundary(title string, y, x grid.Axis, rows [][]grid.Cell) plot {
 }
 
 // zeros returns the values of an axis at which the margin changes its sign.
-func zeros(cells []grid.Cell, axis string) []advice.Zero {
-	var samples []advice.Sample
+func zeros(cells []grid.Cell, axis string) []driftfactor.Zero {
+	var samples []driftfactor.Sample
 	for _, c := range cells {
-		samples = append(samples, advice.Sample{Text: c.At[axis].Text, Number: c.At[axis].Number, Margin: c.WorstMargin})
+		samples = append(samples, driftfactor.Sample{Text: c.At[axis].Text, Number: c.At[axis].Number, Margin: c.WorstMargin})
 	}
-	return advice.Zeros(samples)
+	return driftfactor.Zeros(samples)
 }
 
 // timeTicks returns a few round times that include two, which are in seconds.

@@ -15,7 +15,7 @@ import (
 	"driftlock/internal/testkit/machines"
 	"driftlock/internal/testkit/recorded"
 	"driftlock/sim"
-	"driftlock/sim/internal/check/searchplan"
+	"driftlock/sim/internal/coverage/searchplan"
 	"driftlock/sim/simtest"
 )
 

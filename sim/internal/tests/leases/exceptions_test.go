@@ -3,7 +3,7 @@ package leases
 import (
 	"time"
 
-	"driftlock/sim/internal/check/searchplan"
+	"driftlock/sim/internal/coverage/searchplan"
 )
 
 // exceptions has each lease that the search cannot measure, by the name of its subtest and its own name, with the reason.

@@ -10,8 +10,8 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
-	"driftlock/sim/internal/check/report"
-	"driftlock/sim/internal/check/searchplan"
+	"driftlock/sim/internal/coverage/searchplan"
+	"driftlock/sim/internal/report"
 	"driftlock/sim/simtest"
 
 	"github.com/redis/go-redis/v9"

@@ -8,7 +8,7 @@ import (
 
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
-	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/report"
 
 	"pgregory.net/rapid"
 )

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/cmdline"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/child"
 	"driftlock/internal/testkit/machines"
+	"driftlock/internal/textio/cmdline"
 	"driftlock/sim"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"

@@ -13,13 +13,13 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/internal/cmdline"
 	"driftlock/internal/job"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/child"
 	"driftlock/internal/testkit/machines"
+	"driftlock/internal/textio/cmdline"
 	"driftlock/sim"
-	"driftlock/sim/internal/check/checkjob"
+	"driftlock/sim/internal/search/checkjob"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"driftlock/internal/testkit/machines"
-	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/report"
 
 	"pgregory.net/rapid"
 )

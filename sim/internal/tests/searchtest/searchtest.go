@@ -4,8 +4,8 @@ package searchtest
 import (
 	"context"
 
-	"driftlock/sim/internal/check/search"
 	"driftlock/sim/internal/outcome"
+	"driftlock/sim/internal/search"
 )
 
 // Aim returns the first failure of a search that ends after its aimed runs and one random scenario, or nil.

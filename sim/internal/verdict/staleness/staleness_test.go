@@ -6,7 +6,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/scenario"
 )
 

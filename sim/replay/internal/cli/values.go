@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/input"
+	"driftlock/internal/textio/input"
 
 	"github.com/spf13/pflag"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"driftlock/sim/internal/explain/fields"
-	"driftlock/sim/internal/text/story"
+	"driftlock/sim/internal/report/story"
 	"driftlock/sim/internal/verdict"
 	"driftlock/sim/replay/internal/playback"
 	"driftlock/sim/scenario"

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"driftlock/redlock"
-	"driftlock/sim/internal/run/history"
+	"driftlock/sim/internal/history"
 )
 
 // Two runs with different settings differ in almost every time and owner value, which says little. What a user wants to

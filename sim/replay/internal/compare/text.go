@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/cmdline"
+	"driftlock/internal/textio/cmdline"
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/explain/fields"

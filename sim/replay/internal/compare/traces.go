@@ -9,16 +9,16 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/cmdline"
+	"driftlock/internal/textio/cmdline"
 	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/explain/fields"
-	"driftlock/sim/internal/text/exchange"
+	"driftlock/sim/internal/replayproto"
 	"driftlock/sim/scenario"
 )
 
 // A TestRun is a run that a test has made.
 type TestRun struct {
-	exchange.Result
+	replayproto.Result
 	Scenario scenario.Scenario
 	Argv     []string
 	When     string // with which code it has run, if the other run had other code

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/internal/cmdline"
-	"driftlock/internal/textfile"
+	"driftlock/internal/textio/cmdline"
+	"driftlock/internal/textio/textfile"
 	"driftlock/sim/scenario"
 )
 

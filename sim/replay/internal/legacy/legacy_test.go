@@ -12,7 +12,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"driftlock/internal/textfile"
+	"driftlock/internal/textio/textfile"
 	"driftlock/sim/internal/verdict"
 )
 

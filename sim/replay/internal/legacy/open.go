@@ -9,9 +9,9 @@ import (
 	"io"
 	"regexp"
 
-	"driftlock/internal/cmdline"
-	"driftlock/internal/textfile"
-	"driftlock/sim/internal/run/history"
+	"driftlock/internal/textio/cmdline"
+	"driftlock/internal/textio/textfile"
+	"driftlock/sim/internal/history"
 	"driftlock/sim/scenario"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"driftlock/sim/internal/base/catalog"
+	"driftlock/sim/internal/generate/catalog"
 	"driftlock/sim/replay/internal/cli"
 	"driftlock/sim/scenario"
 )

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"strings"
 
-	"driftlock/internal/output"
-	"driftlock/internal/textfile"
-	"driftlock/sim/internal/base/advice"
+	"driftlock/internal/textio/output"
+	"driftlock/internal/textio/textfile"
 	"driftlock/sim/internal/base/jsonfile"
 	"driftlock/sim/internal/base/spell"
+	"driftlock/sim/internal/driftfactor"
 )
 
 // maxServers bounds the memory for a file: three bytes of text make a Server.
@@ -74,7 +74,7 @@ func (r *Result) check() error {
 	case r.StatedError != nil && *r.StatedError < 0:
 		return fmt.Errorf("stated_clock_error: is %v, and must not be negative", *r.StatedError)
 	}
-	if _, err := advice.FindClock(r.StatedClock, advice.Clocks); err != nil {
+	if _, err := driftfactor.FindClock(r.StatedClock, driftfactor.Clocks); err != nil {
 		return fmt.Errorf("stated_clock: %w", err)
 	}
 	return nil

@@ -1,5 +1,5 @@
 // Package measurement estimates how the clocks of servers run against the local one, stores the
-// result, and turns it into a question for package advice.
+// result, and turns it into a question for package driftfactor.
 package measurement
 
 import (

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/sim/internal/check/coverage"
+	"driftlock/sim/internal/coverage"
 	"driftlock/sim/scenario"
 )
 

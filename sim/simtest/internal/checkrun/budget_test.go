@@ -7,10 +7,10 @@ import (
 
 	"driftlock/internal/job"
 	"driftlock/sim"
-	"driftlock/sim/internal/check/coverage"
-	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/coverage"
 	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/world"
+	"driftlock/sim/internal/search"
 )
 
 // -timeout leaves the search nothing of its hour.

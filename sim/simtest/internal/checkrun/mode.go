@@ -5,7 +5,7 @@ import (
 	"os"
 
 	"driftlock/internal/job"
-	"driftlock/sim/internal/check/search"
+	"driftlock/sim/internal/search"
 	"driftlock/sim/simtest/internal/testenv"
 )
 

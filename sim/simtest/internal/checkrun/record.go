@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"driftlock/internal/job"
-	"driftlock/sim/internal/check/checkjob"
-	"driftlock/sim/internal/run/callsite"
+	"driftlock/sim/internal/goruntime/callsite"
+	"driftlock/sim/internal/search/checkjob"
 	"driftlock/sim/simtest/internal/savedfile"
 )
 

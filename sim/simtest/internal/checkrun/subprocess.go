@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/cmdline"
+	"driftlock/internal/textio/cmdline"
 	"driftlock/sim/simtest/internal/savedfile"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"driftlock/sim/internal/service/contexttree"
+	"driftlock/sim/internal/goruntime/contexttree"
 
 	"pgregory.net/rapid"
 )

@@ -6,11 +6,11 @@ import (
 
 	"driftlock/sim/internal/base/drawn"
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/check/diagnosis"
-	"driftlock/sim/internal/check/judge"
-	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/diagnosis"
+	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/text/exchange"
+	"driftlock/sim/internal/replayproto"
+	"driftlock/sim/internal/report"
 	"driftlock/sim/simtest/internal/rapidx"
 	"driftlock/sim/simtest/internal/reporting"
 	"driftlock/sim/simtest/internal/testcase"
@@ -55,7 +55,7 @@ type finalCase struct {
 func newFinalCase(call *runCall) finalCase {
 	p := call.property
 	f := finalCase{call: call, inProperty: call.entry == underProperty, isFuzzed: p.isFuzzed, shrinking: &p.shrinking}
-	if call.file != "" && call.invoked.Request.Task == exchange.Shrink {
+	if call.file != "" && call.invoked.Request.Task == replayproto.Shrink {
 		f.mode = shrinkFile
 	} else if call.file != "" {
 		f.mode = showFile

@@ -7,7 +7,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim"
-	"driftlock/sim/internal/space"
+	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest/internal/reporting"
 )

@@ -6,7 +6,7 @@ import (
 
 	"driftlock/internal/testkit"
 	"driftlock/sim"
-	"driftlock/sim/internal/space"
+	"driftlock/sim/internal/generate/space"
 
 	"pgregory.net/rapid"
 )

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/internal/cmdline"
+	"driftlock/internal/textio/cmdline"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/text/exchange"
+	"driftlock/sim/internal/replayproto"
 	"driftlock/sim/simtest/internal/savedfile"
 	"driftlock/sim/simtest/internal/testenv"
 )
@@ -48,8 +48,8 @@ func (c Commands) replayArgs(o *outcome.Outcome, file string) []string {
 
 // isFoundByReplay reports whether "replay run" starts the test of a file without --test.
 func (c Commands) isFoundByReplay(o *outcome.Outcome, file string) bool {
-	needsTest := !exchange.HasSteps(o.Scenario) || c.hasOptions
-	return needsTest && exchange.Locate(savedfile.Path(file)).Test == c.in.T.Name()
+	needsTest := !replayproto.HasSteps(o.Scenario) || c.hasOptions
+	return needsTest && replayproto.Locate(savedfile.Path(file)).Test == c.in.T.Name()
 }
 
 // At returns the command that shows a state of a file's run, once a step or a time is appended to it.
@@ -101,7 +101,7 @@ func (c Commands) packedRow(o *outcome.Outcome, sc sim.Scenario) string {
 	if c.in.IsAsked {
 		return ""
 	}
-	packed := exchange.Pack(sc)
+	packed := replayproto.Pack(sc)
 	if len(packed) > maxPacked {
 		return ""
 	}

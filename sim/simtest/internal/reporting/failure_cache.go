@@ -10,9 +10,9 @@ import (
 	"regexp"
 	"time"
 
-	"driftlock/internal/output"
+	"driftlock/internal/textio/output"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/text/exchange"
+	"driftlock/sim/internal/replayproto"
 	"driftlock/sim/simtest/internal/savedfile"
 	"driftlock/sim/simtest/internal/testenv"
 )
@@ -27,7 +27,7 @@ type failureCache struct{ in testenv.Invocation }
 // It ignores errors, because that command says so if it finds nothing.
 func (m failureCache) remember(o *outcome.Outcome, file string) {
 	memory, err := m.fileOf(file)
-	if err != nil || m.in.Request.Task == exchange.Diff {
+	if err != nil || m.in.Request.Task == replayproto.Diff {
 		return
 	}
 	result := resultOf(o, true)
@@ -57,7 +57,7 @@ func forgetOldTraces(folder string) {
 }
 
 // last returns what remember has kept, or nil.
-func (m failureCache) last(file string) (result *exchange.Result) {
+func (m failureCache) last(file string) (result *replayproto.Result) {
 	memory, err := m.fileOf(file)
 	if err != nil {
 		return nil

@@ -2,10 +2,10 @@ package reporting
 
 import (
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/check/report"
 	"driftlock/sim/internal/explain"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/text/exchange"
+	"driftlock/sim/internal/replayproto"
+	"driftlock/sim/internal/report"
 	"driftlock/sim/simtest/internal/testenv"
 )
 
@@ -30,7 +30,7 @@ func (f Footer) OfFile(o *outcome.Outcome, file string, why *explain.Explanation
 	failureCache{f.in}.remember(o, file)
 	command := f.commands.Replay(o, file)
 	text := f.views.ofFailure(o, file) + f.HTMLRow(o, command, f.commands.At(o, file), why) + f.seedRow
-	if file != f.in.Chosen || f.in.Request.Task == exchange.Shrink {
+	if file != f.in.Chosen || f.in.Request.Task == replayproto.Shrink {
 		return text + f.commands.packedRowOfFile(o, file) + ReplayRow(command)
 	}
 	return text + f.commands.debugRow(file) + f.commands.momentRow(o, file) + prose.If(!f.in.IsAsked, ReplayRow(command))

@@ -3,11 +3,11 @@ package reporting
 import (
 	"driftlock/sim"
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/check/checkjob"
-	"driftlock/sim/internal/check/diagnosis"
-	"driftlock/sim/internal/check/report"
+	"driftlock/sim/internal/diagnosis"
 	"driftlock/sim/internal/explain"
 	"driftlock/sim/internal/outcome"
+	"driftlock/sim/internal/report"
+	"driftlock/sim/internal/search/checkjob"
 	"driftlock/sim/simtest/internal/savedfile"
 	"driftlock/sim/simtest/internal/testenv"
 )

@@ -3,7 +3,7 @@ package reporting
 import (
 	"strings"
 
-	"driftlock/internal/cmdline"
+	"driftlock/internal/textio/cmdline"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/drawn"
 	"driftlock/sim/internal/explain/fields"

@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"driftlock/sim"
-	"driftlock/sim/internal/check/diagnosis"
+	"driftlock/sim/internal/diagnosis"
 	"driftlock/sim/internal/explain"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/text/exchange"
+	"driftlock/sim/internal/replayproto"
 	"driftlock/sim/simtest/internal/rapidx"
 	"driftlock/sim/simtest/internal/savedfile"
 	"driftlock/sim/simtest/internal/testenv"
@@ -35,7 +35,7 @@ type Saver struct {
 func (s Saver) isOn() bool { return !rapidx.Flag[bool]("nofailfile") && !s.isExpected }
 
 // savesUnshrunk is false if replay has asked to shrink a file, because that file has the failure already.
-func (s Saver) savesUnshrunk() bool { return s.isOn() && s.in.Request.Task != exchange.Shrink }
+func (s Saver) savesUnshrunk() bool { return s.isOn() && s.in.Request.Task != replayproto.Shrink }
 
 // SaveAtOnce saves and names a failure that is still to be shrunk. Where is a phrase such as "in scenario 7", or "".
 func (s Saver) SaveAtOnce(sc sim.Scenario, where string) savedfile.File {
@@ -73,7 +73,7 @@ func (s Saver) Save(
 		return earlier, problem + s.footer.commands.packedRow(o, sc) + ReplayRow(again)
 	}
 	footer = s.footer.OfFile(o, file.Name, why)
-	if s.in.Request.Task == exchange.Shrink && !file.IsNew {
+	if s.in.Request.Task == replayproto.Shrink && !file.IsNew {
 		footer = "Nothing new is saved, because " + file.Name + " has this scenario already.\n" + footer
 	}
 	text, _ := savedfile.Text(sc) // Replace has had no error

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/cmdline"
+	"driftlock/internal/textio/cmdline"
 	"driftlock/sim/scenario"
 
 	"pgregory.net/rapid"

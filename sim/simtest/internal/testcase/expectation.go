@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"driftlock/internal/cmdline"
+	"driftlock/internal/textio/cmdline"
 	"driftlock/sim"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/config"

@@ -1,6 +1,6 @@
 // What the settings cost: one plot for each figure, with a line for each row of the slice.
-import { svg } from '../../../text/web/files/dom.js';
-import { duration, fit, parseDuration, setSize, threeDigits, ticks } from '../../../text/web/files/plot.js';
+import { svg } from '../../../report/web/files/dom.js';
+import { duration, fit, parseDuration, setSize, threeDigits, ticks } from '../../../report/web/files/plot.js';
 import { labelColumns } from './slice.js';
 
 /** @import { Cell, Slice } from './slice.js' */

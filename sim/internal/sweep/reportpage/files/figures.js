@@ -1,5 +1,5 @@
 // The map of a figure other than the violations.
-import { setSize, stripes } from '../../../text/web/files/plot.js';
+import { setSize, stripes } from '../../../report/web/files/plot.js';
 import { metrics } from './costs.js';
 import { drawLegend, drawMap } from './map.js';
 

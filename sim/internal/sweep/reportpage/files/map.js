@@ -1,6 +1,6 @@
 // What all maps of a slice share: the axes, a rectangle for each cell, and the legend.
-import { svg } from '../../../text/web/files/dom.js';
-import { clamp, fit, textWidth } from '../../../text/web/files/plot.js';
+import { svg } from '../../../report/web/files/dom.js';
+import { clamp, fit, textWidth } from '../../../report/web/files/plot.js';
 import { labelColumns } from './slice.js';
 
 /** @import { Cell, Slice } from './slice.js' */

@@ -1,6 +1,6 @@
 // A sweep has any number of axes. A plot shows a slice through it, along two of them.
-import { svg } from '../../../text/web/files/dom.js';
-import { fit, textWidth } from '../../../text/web/files/plot.js';
+import { svg } from '../../../report/web/files/dom.js';
+import { fit, textWidth } from '../../../report/web/files/plot.js';
 
 /**
  * @typedef {{name: string, values: {text: string, number: number}[], marked?: string[]}} Axis marked: texts to stress

@@ -1,6 +1,6 @@
 // The page of a sweep. Two axes span a plot, a third has a plot for each value, and further ones have a menu.
-import { byId, html, onKeys, onWidthChange, svg } from '../../../text/web/files/dom.js';
-import { clamp, savePlot } from '../../../text/web/files/plot.js';
+import { byId, html, onKeys, onWidthChange, svg } from '../../../report/web/files/dom.js';
+import { clamp, savePlot } from '../../../report/web/files/plot.js';
 import { drawCost, metrics, spreadOf } from './costs.js';
 import { drawFigure, metricsOf } from './figures.js';
 import { drawSafety } from './safety.js';

@@ -15,8 +15,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"driftlock/internal/cmdline"
-	"driftlock/internal/overlay"
+	"driftlock/internal/fullsim/overlay"
+	"driftlock/internal/textio/cmdline"
 )
 
 // build writes this test binary with machines to a file. It sets isRebuild as soon as it has found an earlier build.

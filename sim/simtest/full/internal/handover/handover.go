@@ -18,7 +18,7 @@ import (
 	"syscall"
 	"time"
 
-	"driftlock/internal/cmdline"
+	"driftlock/internal/textio/cmdline"
 )
 
 // Run returns only if there can be no handover. The error has the reason, and a command that works.

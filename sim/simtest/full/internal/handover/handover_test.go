@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"driftlock/internal/cmdline"
+	"driftlock/internal/textio/cmdline"
 )
 
 var settings = []debug.BuildSetting{{Key: "-gcflags", Value: "-N -l"}, {Key: "-ldflags", Value: "-X 'a.b=c -race'"}, {Key: "-tags", Value: "a,b"}}

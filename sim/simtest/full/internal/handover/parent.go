@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"driftlock/internal/cmdline"
+	"driftlock/internal/textio/cmdline"
 )
 
 // A goCommand is a running "go test".

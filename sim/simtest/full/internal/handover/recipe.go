@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/internal/cmdline"
-	"driftlock/internal/overlay"
+	"driftlock/internal/fullsim/overlay"
+	"driftlock/internal/textio/cmdline"
 )
 
 // A recipe says how this binary was built. GOFLAGS and the other variables are still in the environment.

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/internal/filelock"
-	"driftlock/internal/overlay"
+	"driftlock/internal/fullsim/overlay"
+	"driftlock/internal/textio/filelock"
 )
 
 // A store is the folder that keeps a test binary for each package and set of flags, so that a warm run need not link one.

@@ -141,8 +141,8 @@ func TestRefusal(t *testing.T) {
 func TestProgramIsLeftAlone(t *testing.T) {
 	testkit.Thorough(t)
 	const program = `package main
-import (_ "driftlock/sim/simtest/full"; "driftlock/internal/overlay/hooks"; "driftlock/sim/internal/run/fullmode")
-func main() { println("machines", hooks.Enabled(), "refused", fullmode.Refusal != nil) }`
+import (_ "driftlock/sim/simtest/full"; "driftlock/internal/runtimehook"; "driftlock/sim/internal/goruntime/fullmode")
+func main() { println("machines", runtimehook.Enabled(), "refused", fullmode.Refusal != nil) }`
 	newUser(t).passes("echo '"+program+"' > main.go; go run .", "machines false refused false")
 }
 

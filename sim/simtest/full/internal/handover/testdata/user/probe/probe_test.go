@@ -4,15 +4,15 @@ import (
 	"os"
 	"testing"
 
-	"driftlock/internal/cmdline"
-	"driftlock/internal/overlay/hooks"
-	"driftlock/sim/internal/run/fullmode"
+	"driftlock/internal/runtimehook"
+	"driftlock/internal/textio/cmdline"
+	"driftlock/sim/internal/goruntime/fullmode"
 	_ "driftlock/sim/simtest/full"
 	_ "driftlock/sim/user/early"
 )
 
 func TestProbe(t *testing.T) {
-	t.Logf("machines=%v dependency=%s stamp=%s tag=%s", hooks.Enabled(), version(), stamp, tag)
+	t.Logf("machines=%v dependency=%s stamp=%s tag=%s", runtimehook.Enabled(), version(), stamp, tag)
 	t.Log("Rerun:", cmdline.TestNamed(t.Name()).Command())
 	t.Log(fullmode.Refusal)
 	if _, err := os.Stat("probe/probe.go"); err != nil {

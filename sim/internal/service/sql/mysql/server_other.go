@@ -1,8 +1,0 @@
-//go:build !linux
-
-package mysql
-
-import "driftlock/sim/internal/service/sql/sqlhost"
-
-// Start says that it needs Linux.
-func Start(func(dsn string) error) (sqlhost.Store, error) { return nil, Available() }
