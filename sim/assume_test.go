@@ -2,7 +2,7 @@ package sim
 
 import (
 	"driftlock/clock"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"fmt"
@@ -77,7 +77,7 @@ func TestAssumptions(t *testing.T) {
 	} {
 		sc := scenario.Plain(1, 3)
 		c.change(&sc)
-		if got := strings.Trim(fmt.Sprint(verdict.Assumptions(&sc)), "[]"); got != c.unmet {
+		if got := strings.Trim(fmt.Sprint(invariants.Assumptions(&sc)), "[]"); got != c.unmet {
 			t.Errorf("%s: the scenario breaks %q, want %q", name, got, c.unmet)
 		}
 	}

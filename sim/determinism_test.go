@@ -36,8 +36,8 @@ import (
 
 // simulated lists the packages that run in a simulation. What they import of this module is checked too.
 var simulated = []string{
-	"clock", "redlock", "sim/internal/run/cluster", "sim/internal/base/prng", "sim/internal/run/flawed", "sim/internal/history", "sim/internal/run/rules", "sim/internal/run/machine", "sim/network", "sim/node", "sim/internal/run/queue",
-	"sim/scenario", "sim/internal/generate/space", "sim/internal/base/spell", "sim/internal/verdict", "sim/internal/driver/runner",
+	"clock", "redlock", "sim/internal/run/cluster", "sim/internal/base/prng", "sim/internal/run/buggylock", "sim/internal/history", "sim/internal/run/rules", "sim/internal/run/machine", "sim/network", "sim/node", "sim/internal/run/queue",
+	"sim/scenario", "sim/internal/generate/space", "sim/internal/base/spell", "sim/internal/invariants", "sim/internal/driver/runner",
 }
 
 // harmless lists the packages that they may import, besides each other.

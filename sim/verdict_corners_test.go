@@ -8,9 +8,9 @@ import (
 
 	"driftlock/clock"
 	"driftlock/redlock"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -48,7 +48,7 @@ func TestProgressBeyondTheRun(t *testing.T) {
 	}
 }
 
-func edited(t *testing.T, name string, values map[string]string) verdict.Verdict {
+func edited(t *testing.T, name string, values map[string]string) invariants.Verdict {
 	t.Helper()
 	sc, err := scenario.Load("internal/generate/catalog/" + name + ".json")
 	if err != nil {

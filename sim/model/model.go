@@ -28,10 +28,10 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim"
+	"driftlock/sim/internal/invariants/staleness"
 	"driftlock/sim/internal/run/notes"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/usercode/scheduler"
-	"driftlock/sim/internal/verdict/staleness"
 )
 
 // An Outcome is what a caller knows about its call.

@@ -6,8 +6,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/goruntime/racedetector"
+	"driftlock/sim/internal/invariants/staleness"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/verdict/staleness"
 	"driftlock/sim/scenario"
 )
 

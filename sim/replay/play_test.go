@@ -9,7 +9,7 @@ import (
 
 	"driftlock/internal/testkit/webtest"
 	"driftlock/sim"
-	"driftlock/sim/replay/internal/play"
+	"driftlock/sim/replay/internal/playground"
 	"driftlock/sim/scenario"
 )
 
@@ -37,7 +37,7 @@ func TestPlayNeedsNoSource(t *testing.T) {
 func TestPlay(t *testing.T) {
 	t.Parallel()
 	webtest.Run(t, func() http.Handler {
-		first, err := play.FirstPage()
+		first, err := playground.FirstPage()
 		if err != nil {
 			t.Fatal(err)
 		}

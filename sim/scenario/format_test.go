@@ -12,7 +12,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/base/flaw"
+	"driftlock/sim/internal/base/lockbug"
 )
 
 // TestFormatIsDocumented: docs/reference/scenario-format.md and docs/dev/saved-fields.md have a row for each field, and
@@ -42,7 +42,7 @@ func TestFormatIsDocumented(t *testing.T) {
 			t.Errorf("the page describes %s, which is not a field", path)
 		}
 	}
-	known := slices.Concat(flaw.Flaws(), slices.Collect(maps.Keys(stepFields)), fault.With(fault.OnClients|fault.OnServers))
+	known := slices.Concat(lockbug.Flaws(), slices.Collect(maps.Keys(stepFields)), fault.With(fault.OnClients|fault.OnServers))
 	for _, list := range words {
 		known = append(known, list...)
 	}

@@ -9,7 +9,7 @@ import (
 	"driftlock/clock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 )
@@ -42,7 +42,7 @@ func TestAimedFailoverLosesItsWrite(t *testing.T) {
 				t.Errorf("%s: got %s, want %s", name, got, row.want)
 			}
 		})
-		if !slices.Contains(verdict.Assumptions(&sc), verdict.LostKeys) {
+		if !slices.Contains(invariants.Assumptions(&sc), invariants.LostKeys) {
 			t.Errorf("%s: the scenario does not count as losing keys", name)
 		}
 	}

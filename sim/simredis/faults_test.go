@@ -9,7 +9,7 @@ import (
 	"driftlock/clock"
 	"driftlock/sim"
 	"driftlock/sim/internal/driver/runner"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -251,7 +251,7 @@ func TestVerdictFollowsALockInAHash(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v := verdict.Check(h); !v.OK() || len(v.Leases) != 2 {
+	if v := invariants.Check(h); !v.OK() || len(v.Leases) != 2 {
 		t.Errorf("%+v; %v", v.Leases, v.Err())
 	}
 }

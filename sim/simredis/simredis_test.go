@@ -14,8 +14,8 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/driver/runner"
 	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -232,7 +232,7 @@ func TestLateCopy(t *testing.T) {
 		time.Sleep(time.Second)
 		p.Holds("k", p.Clock().Now().Add(5*time.Second))
 	})
-	if v := verdict.Check(h); !v.OK() || len(v.Leases) != 1 || v.Leases[0].Owner != "mine" {
+	if v := invariants.Check(h); !v.OK() || len(v.Leases) != 1 || v.Leases[0].Owner != "mine" {
 		t.Errorf("%+v; %v", v.Leases, v.Err())
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 )
@@ -21,7 +21,7 @@ func TestScenariosStayInTheirSpace(t *testing.T) {
 	tame, slow := simtest.Scenarios(sim.Tame()), simtest.Scenarios(sim.Tame().Latency(time.Second, time.Second))
 	for seed := range scenarioCount(200, 5000) {
 		sc := tame.Example(seed)
-		if err, unmet := sc.Check(), verdict.Assumptions(&sc); err != nil || len(unmet) > 0 {
+		if err, unmet := sc.Check(), invariants.Assumptions(&sc); err != nil || len(unmet) > 0 {
 			t.Fatalf("%v %v in %#v", err, unmet, sc)
 		}
 		if sc.Live != nil || sc.Lock.MinValidity > 0 || len(sc.Resources) > 0 {

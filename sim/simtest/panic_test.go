@@ -8,7 +8,7 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
-	"driftlock/sim/internal/diagnosis"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/report"
@@ -48,7 +48,7 @@ func TestPanicsAreNotMixedUp(t *testing.T) {
 		}
 	})
 	sc := sim.Generate(sim.Drift(0).Nodes(6, 6).Clients(3, 3), 1)
-	small, _ := diagnosis.New(x).ShrinkWithin(t.Context(), space.Space(sim.Space{}), x.Try(sc, judge.How{}))
+	small, _ := advise.New(x).ShrinkWithin(t.Context(), space.Space(sim.Space{}), x.Try(sc, judge.How{}))
 	if len(small.Nodes) != 6 || len(small.Clients) != 1 {
 		t.Errorf("%s left", shrink.SizeOf(small))
 	}

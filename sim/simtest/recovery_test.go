@@ -19,8 +19,8 @@ import (
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/diagnosis"
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/report"
@@ -211,7 +211,7 @@ func TestShrinkingStaysInside(t *testing.T) {
 			}
 		}
 		j.Watch.BeforeRun = staysInside
-		if small, _ := diagnosis.New(j).ShrinkWithin(t.Context(), space.Space(sp), o); len(small.Faults) > 0 {
+		if small, _ := advise.New(j).ShrinkWithin(t.Context(), space.Space(sp), o); len(small.Faults) > 0 {
 			t.Errorf("seed %d: faults are left:\n%s", seed, small.GoString())
 		}
 	}

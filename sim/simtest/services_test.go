@@ -15,7 +15,7 @@ import (
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
-	"driftlock/sim/internal/diagnosis"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
@@ -192,7 +192,7 @@ func TestPlantedBugs(t *testing.T) {
 			if f == nil {
 				t.Fatal("not found")
 			}
-			small, why := diagnosis.OfSearch(c).Shrink(t.Context(), f)
+			small, why := advise.OfSearch(c).Shrink(t.Context(), f)
 			t.Logf("%s\n%s", report.Of(c.Judge().Try(small, judge.How{}), "", why), shrink.SizeOf(small))
 			if f.Violation == nil || f.Violation.Invariant != scenario.StaleWrite || !strings.Contains(why.Cause(), bug.cause) || !strings.Contains(strings.Join(why.Advice, ""), bug.advice) {
 				t.Errorf("want stale-write, cause %q and advice %q", bug.cause, bug.advice)
@@ -223,7 +223,7 @@ func TestCorrectServices(t *testing.T) {
 			t.Parallel()
 			c, f := searchedBriefly(t, w, scenarioCount(20, long), opts...)
 			if f != nil {
-				small, why := diagnosis.OfSearch(c).Shrink(t.Context(), f)
+				small, why := advise.OfSearch(c).Shrink(t.Context(), f)
 				t.Fatalf("%s\n%#v", report.Of(c.Judge().Try(small, judge.How{}), "", why), small)
 			}
 			if err := c.Coverage.Err(name); err != nil {
@@ -516,7 +516,7 @@ func TestFatalfIsExplained(t *testing.T) {
 	if f == nil || f.Panic == nil {
 		t.Fatal("not found")
 	}
-	small, why := diagnosis.OfSearch(c).Shrink(t.Context(), f)
+	small, why := advise.OfSearch(c).Shrink(t.Context(), f)
 	t.Log(shrink.SizeOf(small), why.Rows())
 	if len(why.Causes) == 0 || len(why.Advice) > 0 {
 		t.Errorf("%+v", why)

@@ -6,7 +6,7 @@ import (
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 )
 
 // A search can pass without putting the lock to any test. This file finds the two plainest cases, which need nothing but
@@ -21,13 +21,13 @@ type acquires struct {
 	Refusal   string `json:"refusal,omitzero"`    // an error of Acquire
 	WantsLock bool   `json:"wants_lock,omitzero"` // the clients have run steps, or called Acquire
 
-	// IsRightlyRefused says that a fixed scenario has shown what it was written for: see verdict.RightRefusal.
+	// IsRightlyRefused says that a fixed scenario has shown what it was written for: see invariants.RightRefusal.
 	IsRightlyRefused bool `json:"rightly_refused,omitzero"`
 }
 
 // LockEvidence returns the part of a run's evidence that every entry point has, even without a Test.
 // RunsSteps says that the clients have followed the steps of the scenario.
-func LockEvidence(h *history.History, v *verdict.Verdict, runsSteps bool) Evidence {
+func LockEvidence(h *history.History, v *invariants.Verdict, runsSteps bool) Evidence {
 	e := Evidence{Runs: 1, Grants: len(v.Leases), CutShort: oneIf(endsInFirstLease(h, v))}
 	e.Acquires.WantsLock = runsSteps
 	for i := range h.All {
@@ -46,7 +46,7 @@ func LockEvidence(h *history.History, v *verdict.Verdict, runsSteps bool) Eviden
 //
 // It is false for work that is meant to last, such as a leader's. Such work renews its lease or writes as it goes, or has
 // no deadline that the simulator knows.
-func endsInFirstLease(h *history.History, v *verdict.Verdict) bool {
+func endsInFirstLease(h *history.History, v *invariants.Verdict) bool {
 	if len(v.Leases) == 0 {
 		return false
 	}

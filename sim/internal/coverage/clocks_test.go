@@ -9,10 +9,10 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim/internal/driver/runner"
 	"driftlock/sim/internal/generate/space"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
@@ -25,7 +25,7 @@ func addRun(t *testing.T, c *Coverage, test Test, sc scenario.Scenario, code wor
 		t.Fatal(err)
 	}
 	test.Config, test.HasWorkload = new(config.Config), true
-	c.Add(test, outcome.Of(sc, h, verdict.Check(h)))
+	c.Add(test, outcome.Of(sc, h, invariants.Check(h)))
 }
 
 // works returns code that holds a lock of 10s for some time, but not beyond its deadline.

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/verdict"
 )
 
 // Evidence is what decides whether runs have shown anything. It has only sums, sets and extremes, so it can be merged
@@ -29,7 +29,7 @@ func (t Test) Evidence(o *outcome.Outcome) Evidence {
 	e := LockEvidence(o.History, &o.Verdict, o.RunsSteps)
 	if t.IsFixed { // its author has chosen the length of the run, and what goes wrong in it
 		e.CutShort = 0
-		e.Acquires.IsRightlyRefused = e.Grants == 0 && verdict.RightRefusal(o.History) != ""
+		e.Acquires.IsRightlyRefused = e.Grants == 0 && invariants.RightRefusal(o.History) != ""
 	}
 	e.observe(run{Test: t, Outcome: o})
 	return e

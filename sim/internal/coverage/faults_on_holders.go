@@ -6,7 +6,7 @@ import (
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
@@ -18,7 +18,7 @@ import (
 
 // faultsOnHolders returns the classes of faults that affected a client, its messages or a server while that client held
 // a lock.
-func faultsOnHolders(h *history.History, leases []verdict.Lease) map[string]bool {
+func faultsOnHolders(h *history.History, leases []invariants.Lease) map[string]bool {
 	sc, classes := &h.Scenario, map[string]bool{}
 	clients, _ := sc.Machines()
 	unused := event.UnusedServers(h) // by a holder, which needs no user either
@@ -28,7 +28,7 @@ func faultsOnHolders(h *history.History, leases []verdict.Lease) map[string]bool
 		}
 	}
 	addFault := func(class, client string, from, to int64) { // without a client, it affects them all
-		hit := func(l verdict.Lease) bool {
+		hit := func(l invariants.Lease) bool {
 			return (client == "" || client == l.Client) && from <= min(l.TrustEnds, h.End) && l.Granted < to
 		}
 		if !classes[class] && slices.ContainsFunc(leases, hit) {

@@ -5,10 +5,10 @@ import (
 	"testing"
 
 	"driftlock/sim/internal/driver/runner"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -118,7 +118,7 @@ func TestEachReasonWhyAPassIsNoFix(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		o := &outcome.Outcome{Scenario: sc, History: h, Verdict: verdict.Check(h)}
+		o := &outcome.Outcome{Scenario: sc, History: h, Verdict: invariants.Check(h)}
 		if missed := MissedCheck(o); missed == nil || !strings.Contains(missed.Lack, c.want) {
 			t.Errorf("%s: got %+v; want %q", r.Name, missed, c.want)
 		}

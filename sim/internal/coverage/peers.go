@@ -7,9 +7,9 @@ import (
 	"driftlock/clock"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
@@ -60,7 +60,7 @@ func (c *peerUse) addPeers(r run) {
 	inRun.Splits = oneIf(inRun.CallsPeers && splitsPeers(&r.Scenario))
 	addTo(c, &inRun) // adds the count, and sets each flag that the run has set
 	if len(r.Verdict.Promises) > 0 {
-		for key, length := range verdict.PromiseLengths(h) {
+		for key, length := range invariants.PromiseLengths(h) {
 			c.notePromise(target.NamePattern(key), length)
 		}
 	}

@@ -6,10 +6,10 @@ import (
 
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -91,7 +91,7 @@ func (w *markedWork) addWork(r run) {
 // Overlapping returns the marks of the work that two clients have done at once in a run, by its violations.
 func Overlapping(o *outcome.Outcome, marks []target.Mark) []target.Mark {
 	return slices.DeleteFunc(slices.Clone(marks), func(m target.Mark) bool {
-		return !slices.ContainsFunc(o.Verdict.Violations, func(v verdict.Violation) bool {
+		return !slices.ContainsFunc(o.Verdict.Violations, func(v invariants.Violation) bool {
 			if v.Invariant == scenario.TwoHolders {
 				return m.IsSection && v.Key == m.Name
 			}

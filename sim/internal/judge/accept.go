@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"driftlock/sim/internal/goruntime/callsite"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/config"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -36,7 +36,7 @@ func (t trial) dropAccepted(o *outcome.Outcome) {
 		}
 		o.Accepted = append(o.Accepted, n)
 		if v := o.Violation; v != nil {
-			o.Blamed.Violations = slices.DeleteFunc(slices.Clone(o.Blamed.Violations), func(other verdict.Violation) bool {
+			o.Blamed.Violations = slices.DeleteFunc(slices.Clone(o.Blamed.Violations), func(other invariants.Violation) bool {
 				return other.Invariant == v.Invariant && other.Key == v.Key
 			})
 		}

@@ -2,9 +2,9 @@ package judge
 
 import (
 	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -26,7 +26,7 @@ type Rerun struct {
 
 // Ran is how a rerun has ended. It is not judged yet.
 type Ran struct {
-	Verdict  verdict.Verdict
+	Verdict  invariants.Verdict
 	Returned bool // the code has not called runtime.Goexit
 	Panic    *world.Panic
 	Err      error

@@ -6,13 +6,13 @@ import (
 
 	"driftlock/sim/internal/goruntime/callsite"
 	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/notes"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/simerr"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -72,13 +72,13 @@ func (r finishedRun) confirmPass() {
 }
 
 // blamed returns the run's verdict without the violations that are not the fault of the code.
-func (r finishedRun) blamed() verdict.Verdict {
+func (r finishedRun) blamed() invariants.Verdict {
 	v := r.outcome.Verdict
 	v.Violations = slices.DeleteFunc(slices.Clone(v.Violations), r.excuses)
 	return v
 }
 
-func (r finishedRun) excuses(v verdict.Violation) bool {
+func (r finishedRun) excuses(v invariants.Violation) bool {
 	switch {
 	case r.isProbing():
 		return true
@@ -99,7 +99,7 @@ func (r finishedRun) hasLostTokens() bool {
 	if !r.hasWorkload || rules.IsSweep(sc) || len(sc.Resources) > 0 {
 		return false
 	}
-	return verdict.Explained(scenario.StaleWrite, r.outcome.Verdict.Unmet)
+	return invariants.Explained(scenario.StaleWrite, r.outcome.Verdict.Unmet)
 }
 
 // isProbing reports whether a run with probes has got to its end. Probes are calls of the service's actions that the search

@@ -31,7 +31,7 @@ type Case struct {
 	Anew     Anew // nil: all runs use Workload and Options
 
 	// CauseOf returns the cause of a failure, from experiments with the judge that it is given. It may be nil only if no option
-	// accepts a failure by its cause. Package diagnosis has the function, and lies above this package.
+	// accepts a failure by its cause. Package advise has the function, and lies above this package.
 	CauseOf func(Judge, How, *outcome.Outcome) string
 }
 

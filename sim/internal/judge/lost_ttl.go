@@ -8,10 +8,10 @@ import (
 
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/verdict"
 )
 
 // A lock that is taken in two steps, SETNX and EXPIRE, is never freed if a fault comes between them. A test with
@@ -70,7 +70,7 @@ func blockingSets(o *outcome.Outcome) (sets []history.Call) {
 			continue
 		}
 		delete(untouched, c.Key)
-		if !slices.ContainsFunc(o.Verdict.KeyLifetimes, func(b verdict.KeyLifetime) bool { return b.Key == c.Key }) {
+		if !slices.ContainsFunc(o.Verdict.KeyLifetimes, func(b invariants.KeyLifetime) bool { return b.Key == c.Key }) {
 			sets = append(sets, *set)
 		}
 	}

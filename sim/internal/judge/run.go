@@ -14,12 +14,12 @@ import (
 	"driftlock/sim/internal/goruntime/debugger"
 	"driftlock/sim/internal/goruntime/racedetector"
 	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/config"
 	"driftlock/sim/internal/run/notes"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/simerr"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -121,12 +121,12 @@ func (j Judge) finished(o *outcome.Outcome, end ending) finishedRun {
 	return finishedRun{outcome: o, end: end, options: &j.config, hasWorkload: j.hasWorkload, test: j.test}
 }
 
-// spareReapers lets a test that checks its work delete another's key that has no TTL: see verdict.IsReaping. The history of a
+// spareReapers lets a test that checks its work delete another's key that has no TTL: see invariants.IsReaping. The history of a
 // run has no assertions, and a fault may keep one run from all marks, so the verdict cannot decide that by itself.
 func (l *lessons) spareReapers(o *outcome.Outcome) {
-	l.checksWork = l.checksWork || len(o.Notes.Asserted) > 0 || verdict.HasMarks(o.History)
+	l.checksWork = l.checksWork || len(o.Notes.Asserted) > 0 || invariants.HasMarks(o.History)
 	if l.checksWork {
-		o.Verdict.Violations = slices.DeleteFunc(o.Verdict.Violations, verdict.IsReaping)
+		o.Verdict.Violations = slices.DeleteFunc(o.Verdict.Violations, invariants.IsReaping)
 	}
 }
 

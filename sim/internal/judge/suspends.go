@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -29,7 +29,7 @@ func (t trial) blameLateWork(o *outcome.Outcome, end ending) {
 		return
 	}
 	paused := map[int]*outcome.Outcome{} // by the number of the suspend
-	for _, late := range verdict.LateWorkOf(&o.Verdict) {
+	for _, late := range invariants.LateWorkOf(&o.Verdict) {
 		isSuspend := func(f scenario.Fault) bool {
 			return f.Kind == fault.Suspend && f.On == late.Suspend.On && f.At == late.Suspend.At
 		}
@@ -52,13 +52,13 @@ func (t trial) blameLateWork(o *outcome.Outcome, end ending) {
 }
 
 // worksLess reports whether the run with a pause does without the late work of the run with the suspend.
-func worksLess(paused, suspended *outcome.Outcome, late verdict.LateWork) bool {
+func worksLess(paused, suspended *outcome.Outcome, late invariants.LateWork) bool {
 	ttl := int64(suspended.Scenario.Lock.TTL)
 	if !late.WasOpen() {
 		// Timers fire earlier after a pause than after a suspend, so that run gets a TTL more for its sections.
 		return sectionsBegun(paused, late, late.Section.Granted+ttl) < sectionsBegun(suspended, late, late.Section.Granted)
 	}
-	for _, s := range verdict.Sections(&paused.Verdict) {
+	for _, s := range invariants.Sections(&paused.Verdict) {
 		if s.Client == late.Section.Client && s.Key == late.Section.Key && s.Granted == late.Section.Granted {
 			return s.TrustEnds < late.Section.TrustEnds-ttl/2
 		}
@@ -67,8 +67,8 @@ func worksLess(paused, suspended *outcome.Outcome, late verdict.LateWork) bool {
 }
 
 // sectionsBegun counts the sections like a late one that its machine has begun in a run, from its waking until some time.
-func sectionsBegun(o *outcome.Outcome, late verdict.LateWork, until int64) (n int) {
-	for _, s := range verdict.Sections(&o.Verdict) {
+func sectionsBegun(o *outcome.Outcome, late invariants.LateWork, until int64) (n int) {
+	for _, s := range invariants.Sections(&o.Verdict) {
 		isAlike := s.Client == late.Section.Client && s.Key == late.Section.Key
 		if isAlike && late.Suspend.End() <= s.Granted && s.Granted <= until {
 			n++

@@ -7,14 +7,14 @@ import (
 	"strings"
 	"time"
 
-	"driftlock/sim/internal/base/drawn"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/base/prose"
+	"driftlock/sim/internal/base/savedinput"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome/timeline"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -74,8 +74,8 @@ func (o *Outcome) HasMismatchedTTL() bool {
 	if o.Violation == nil || !rules.MismatchedTTL.Covers(o.Violation.Invariant) {
 		return false
 	}
-	excused := verdict.Explained(o.Violation.Invariant, o.Verdict.Unmet)
-	return excused && !verdict.Explained(o.Violation.Invariant, verdict.Assumptions(&o.Scenario))
+	excused := invariants.Explained(o.Violation.Invariant, o.Verdict.Unmet)
+	return excused && !invariants.Explained(o.Violation.Invariant, invariants.Assumptions(&o.Scenario))
 }
 
 // SharesMemory reports whether one program has used a connection of another. Whatever has failed then could not happen
@@ -141,7 +141,7 @@ func (o *Outcome) Located() scenario.Scenario {
 }
 
 // PinnedInputs returns the inputs of a run, in the form that does not depend on its seed.
-func (o *Outcome) PinnedInputs() drawn.Inputs {
+func (o *Outcome) PinnedInputs() savedinput.Inputs {
 	if o.Notes.Inputs == nil {
 		was := o.Scenario.Inputs
 		was.Drawn, was.Steps = nil, 0
@@ -158,7 +158,7 @@ func (o *Outcome) UndrawnInputs() string { return o.Notes.Inputs.Undrawn(o.Scena
 
 // Shown returns the verdict for a trace or a chart. Unless a violation has failed the run, it has the tolerated ones
 // too, so that nothing says that no invariant was violated.
-func (o *Outcome) Shown() verdict.Verdict {
+func (o *Outcome) Shown() invariants.Verdict {
 	if o.Kind == Violated {
 		return o.Blamed
 	}

@@ -1,15 +1,15 @@
 package outcome
 
 import (
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/verdict"
 )
 
 // A Failure says how a run has failed. Its Kind says which of the other fields describe that.
 type Failure struct {
 	Kind        Kind
-	Violation   *verdict.Violation // not nil exactly if Kind is Violated
-	Finding     *Finding           // not nil exactly if Kind is Found
+	Violation   *invariants.Violation // not nil exactly if Kind is Violated
+	Finding     *Finding              // not nil exactly if Kind is Found
 	Panic       *world.Panic
 	Format      string // of the call of p.Fatalf, or the name of the p.Assert
 	Err         error

@@ -10,10 +10,10 @@ import (
 	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/inputs"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -169,7 +169,7 @@ func (o *Outcome) healthOfWork(from int64) Health {
 		}
 	}
 	states := map[string]state{}
-	for _, section := range verdict.Sections(&o.Verdict) {
+	for _, section := range invariants.Sections(&o.Verdict) {
 		if goesOn := section.TrustEnds >= from && early[section.Key]; goesOn {
 			states[target.NamePattern(section.Key)] = flawless
 		}

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/outcome/timeline"
-	"driftlock/sim/internal/verdict"
 )
 
 // This file says what "the same failure" is: RecursIn. Shrinking asks for more with ShrinksTo, and explaining with
@@ -38,11 +38,11 @@ func (o *Outcome) ShrinksTo(small *Outcome) bool {
 	if o.Violation == nil {
 		return true
 	}
-	isNew := func(a verdict.Assumption) bool { return !slices.Contains(o.Blamed.Unmet, a) }
+	isNew := func(a invariants.Assumption) bool { return !slices.Contains(o.Blamed.Unmet, a) }
 	if small.Violation == nil || slices.ContainsFunc(small.Blamed.Unmet, isNew) {
 		return false
 	}
-	isSame := func(x verdict.Violation) bool { return x.Invariant == o.Violation.Invariant }
+	isSame := func(x invariants.Violation) bool { return x.Invariant == o.Violation.Invariant }
 	return !slices.ContainsFunc(o.Blamed.Bugs(), isSame) || slices.ContainsFunc(small.Blamed.Bugs(), isSame)
 }
 
@@ -53,9 +53,9 @@ func (o *Outcome) RecursAt(other *Outcome) (at int64, found bool) {
 	if x == nil {
 		return other.At(), true
 	}
-	anyClient := !verdict.Explained(x.Invariant, other.Blamed.Unmet)
+	anyClient := !invariants.Explained(x.Invariant, other.Blamed.Unmet)
 	for _, y := range other.Blamed.Violations {
-		isSameClient := verdict.Offender(y) == verdict.Offender(*x)
+		isSameClient := invariants.Offender(y) == invariants.Offender(*x)
 		if y.Invariant == x.Invariant && y.Key == x.Key && (anyClient || isSameClient) {
 			return y.At, true
 		}

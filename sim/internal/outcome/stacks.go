@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"driftlock/sim/internal/goruntime/callsite"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -62,7 +62,7 @@ func (o *Outcome) UnknownHang() callsite.Hang {
 }
 
 // FollowsFromHang reports whether a process that hangs is enough to cause a violation.
-func FollowsFromHang(v verdict.Violation) bool {
+func FollowsFromHang(v invariants.Violation) bool {
 	return v.Invariant == scenario.NoRecovery || v.Invariant == scenario.StuckShutdown
 }
 

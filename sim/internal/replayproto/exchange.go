@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/explain/fields"
+	"driftlock/sim/internal/findcause/fields"
 	"driftlock/sim/internal/report/story"
 )
 
@@ -45,7 +45,7 @@ type Answer struct {
 	Report  json.RawMessage // a Report
 	Problem string          // why the test cannot do what was asked, such as to show a step that the run lacks
 	Changes []fields.Field  // the settings that the test has changed since it saved the file
-	Doubts  []string        // see explain.DoubtsOfPass
+	Doubts  []string        // see findcause.DoubtsOfPass
 }
 
 // A Result is how a run has ended, and what has happened in it.

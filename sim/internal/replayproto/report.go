@@ -2,10 +2,10 @@ package replayproto
 
 import (
 	"driftlock/sim/internal/base/arith"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/findcause"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/report/moment"
 	"driftlock/sim/internal/report/story"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -20,7 +20,7 @@ type Report struct {
 	Leases     []lease     `json:"leases"`
 	Violations []violation `json:"violations"`
 	Warnings   []string    `json:"warnings,omitempty"`
-	*explain.Explanation
+	*findcause.Explanation
 	Expected   *bool          `json:"expected,omitzero"` // the run is as the scenario's "expect" says
 	Unexpected []string       `json:"unexpected,omitempty"`
 	Argv       []string       `json:"argv"` // replays the run
@@ -47,7 +47,7 @@ type violation struct {
 }
 
 // ReportOf returns the report on a run, without a trace.
-func ReportOf(sc scenario.Scenario, v verdict.Verdict, why *explain.Explanation, argv []string) Report {
+func ReportOf(sc scenario.Scenario, v invariants.Verdict, why *findcause.Explanation, argv []string) Report {
 	report := Report{Scenario: sc.Name, Hash: v.Hash.String(), OK: v.OK(), Warnings: v.Warnings, Explanation: why, Argv: argv}
 	if sc.Expect != nil {
 		report.Unexpected = v.Mismatch(sc.Expect)

@@ -1,5 +1,5 @@
 // Package report words a failed run: its headline, the rows of its report, its trace, and what its saved file says.
-// It cannot start a run. The cause and the advice come from package diagnosis.
+// It cannot start a run. The cause and the advice come from package advise.
 //
 // Its folders have what the reports of tests, sweeps and the command replay share:
 //

@@ -8,9 +8,9 @@ import (
 	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/outcome/timeline"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -72,7 +72,7 @@ func isForKey(o *outcome.Outcome, r *timeline.Request, key string) bool {
 }
 
 // lastOfHolder returns the last few requests for a key by the holder of a lease, which may be nil.
-func lastOfHolder(o *outcome.Outcome, requests []*timeline.Request, key string, lease *verdict.Lease) []*timeline.Request {
+func lastOfHolder(o *outcome.Outcome, requests []*timeline.Request, key string, lease *invariants.Lease) []*timeline.Request {
 	const most = 3 // with three servers, that is one renewal
 	return lastOf(slices.DeleteFunc(slices.Clone(requests), func(r *timeline.Request) bool {
 		return lease == nil || o.Scenario.Clients[r.Client].Name != lease.Client || !isForKey(o, r, key)

@@ -6,7 +6,7 @@ import (
 
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/scenario"
 )
@@ -14,7 +14,7 @@ import (
 // This file merges equal causes. The count has a row of its own, because users paste a cause into simtest.Accept.
 
 // withDistinctCauses returns an explanation that has each cause once. Why may be nil.
-func withDistinctCauses(why *explain.Explanation) *explain.Explanation {
+func withDistinctCauses(why *findcause.Explanation) *findcause.Explanation {
 	if why == nil {
 		return nil
 	}
@@ -29,7 +29,7 @@ func withDistinctCauses(why *explain.Explanation) *explain.Explanation {
 }
 
 // withRepeatedCauses adds a row after the causes that says how often each has occurred, if more than once. Why may be nil.
-func withRepeatedCauses(rows prose.Rows, o *outcome.Outcome, why *explain.Explanation) prose.Rows {
+func withRepeatedCauses(rows prose.Rows, o *outcome.Outcome, why *findcause.Explanation) prose.Rows {
 	if why == nil || len(why.Causes) == 0 {
 		return rows
 	}

@@ -7,7 +7,7 @@ import (
 	"unicode"
 
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/scenario"
 )
@@ -20,7 +20,7 @@ func about(o *outcome.Outcome) string {
 }
 
 // Described returns the scenario of a failure, with how and why it has failed. Why may be nil.
-func Described(o *outcome.Outcome, why *explain.Explanation) scenario.Scenario {
+func Described(o *outcome.Outcome, why *findcause.Explanation) scenario.Scenario {
 	sc := o.Scenario
 	sc.About, sc.FailedCheck, sc.Cause = about(o), o.FailedCheck(), nil
 	if why == nil {
@@ -46,7 +46,7 @@ func ForFile(o *outcome.Outcome) scenario.Scenario {
 }
 
 // forPage returns the scenario that the page of a run offers to save. Why may be nil.
-func forPage(o *outcome.Outcome, why *explain.Explanation) scenario.Scenario {
+func forPage(o *outcome.Outcome, why *findcause.Explanation) scenario.Scenario {
 	if !o.Failed() {
 		return o.Replayable()
 	}
@@ -54,7 +54,7 @@ func forPage(o *outcome.Outcome, why *explain.Explanation) scenario.Scenario {
 }
 
 // SavedCause returns the cause that the run's scenario was saved with, with the lines that are hit now, or nil.
-func SavedCause(o *outcome.Outcome) *explain.Explanation {
+func SavedCause(o *outcome.Outcome) *findcause.Explanation {
 	if o.History == nil {
 		return nil
 	}
@@ -62,7 +62,7 @@ func SavedCause(o *outcome.Outcome) *explain.Explanation {
 	if saved == nil {
 		return nil
 	}
-	why := &explain.Explanation{Causes: slices.Clone(saved.Faults), Notes: []string{savedCauseNote}, LateStart: saved.LateStart}
+	why := &findcause.Explanation{Causes: slices.Clone(saved.Faults), Notes: []string{savedCauseNote}, LateStart: saved.LateStart}
 	for _, a := range o.Located().Aimed {
 		now := a.Says()
 		a.Site = ""
@@ -83,7 +83,7 @@ func causeOfOlderFile(o *outcome.Outcome) *scenario.Cause {
 	}
 	_, start, _ := strings.Cut(text[:i], " It needs a late start: ")
 	saved := &scenario.Cause{LateStart: strings.TrimSuffix(start, ".")}
-	if faults := text[i+len(head):]; faults != new(explain.Explanation).Cause() {
+	if faults := text[i+len(head):]; faults != new(findcause.Explanation).Cause() {
 		saved.Faults = strings.Split(strings.TrimSuffix(faults, "."), ", and ")
 	}
 	return saved

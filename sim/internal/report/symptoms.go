@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
 	"driftlock/sim/internal/outcome"
@@ -22,7 +22,7 @@ import (
 //	Logs:    c1 at 5s: retrying after an error
 
 // symptomRows returns the rows "Errors" and "Logs".
-func symptomRows(h *history.History, all *timeline.Timeline, dials []explain.RefusedDial) prose.Rows {
+func symptomRows(h *history.History, all *timeline.Timeline, dials []findcause.RefusedDial) prose.Rows {
 	symptoms := all.Symptoms()
 
 	var failures, logs []string
@@ -49,7 +49,7 @@ func failedRequestLine(h *history.History, r *timeline.Request) string {
 	return fmt.Sprintf("%s failed at %s: %s", line, rounded(r.Trip.Failed.At), r.Trip.Error)
 }
 
-func refusedDialLine(h *history.History, dial explain.RefusedDial) string {
+func refusedDialLine(h *history.History, dial findcause.RefusedDial) string {
 	line := h.Scenario.Clients[dial.Client].Name + "'s dial to " + h.Scenario.Place(dial.To)
 	if dial.Call != "" {
 		line += " for its " + dial.Call

@@ -7,7 +7,7 @@
 //	belief    which locks the processes believe that they hold
 //	machine   what a scenario does to each machine
 //	queue     the events to come, in order
-//	flawed    a lock with bugs that can be switched on, to test the simulator
+//	buggylock a lock with bugs that can be switched on, to test the simulator
 //	endpoint  what a simulated Redis gets from its machine
 //
 // These are the input and the output of a run, besides its scenario and its history:

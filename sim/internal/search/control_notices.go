@@ -5,8 +5,8 @@ import (
 
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -51,7 +51,7 @@ func notices(o *outcome.Outcome, marksWork bool) string {
 // A lockedWrite is a write to a resource, with a lease that its client had then.
 type lockedWrite struct {
 	resource history.Text
-	verdict.Lease
+	invariants.Lease
 }
 
 // collidesWith reports whether two writes are to one resource, under leases of one key that overlap.
@@ -89,7 +89,7 @@ func lockedWrites(h *history.History, client int16) (writes []lockedWrite) {
 			work = append(work, *e)
 		}
 	}
-	for _, l := range verdict.Check(&alone).Leases {
+	for _, l := range invariants.Check(&alone).Leases {
 		for _, e := range work {
 			if l.Granted <= e.At && e.At <= l.TrustEnds {
 				writes = append(writes, lockedWrite{event.Resource(&e), l})

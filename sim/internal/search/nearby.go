@@ -10,11 +10,11 @@ import (
 	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/coverage"
 	"driftlock/sim/internal/generate/space"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/report/progress"
 	"driftlock/sim/internal/search/aim"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
@@ -215,7 +215,7 @@ func (s *Search) scaledTo(original scenario.Scenario, ttl clock.Duration) scenar
 		scale(&sc.Aimed[i].From, &sc.Aimed[i].For)
 	}
 	sc.Lock.TTL = ttl
-	if sc.Check() != nil || len(verdict.Assumptions(&sc)) > len(verdict.Assumptions(&original)) { // a drift buffer covers less of a longer TTL
+	if sc.Check() != nil || len(invariants.Assumptions(&sc)) > len(invariants.Assumptions(&original)) { // a drift buffer covers less of a longer TTL
 		return original
 	}
 	return sc

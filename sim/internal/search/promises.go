@@ -2,10 +2,10 @@ package search
 
 import (
 	"driftlock/sim/internal/generate/space"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/search/peerlease"
-	"driftlock/sim/internal/verdict"
 )
 
 // This file repeats a run in which voters or peers have granted a lease, and cuts the holder off from all or some of them.
@@ -33,7 +33,7 @@ func (s *Search) challengePromises(passed *outcome.Outcome) (failure *outcome.Ou
 // WorstGap measures how much earlier the holder of a failed run must stop, with the worst clocks of a space. Last is the
 // promise that its lease has outlasted. The result is zero if the space is the zero value, or has no such run.
 func WorstGap(
-	sp space.Space, failed *outcome.Outcome, lease *verdict.Lease, last *verdict.Promise, try outcome.Try,
+	sp space.Space, failed *outcome.Outcome, lease *invariants.Lease, last *invariants.Promise, try outcome.Try,
 ) peerlease.Gap {
 	if sp.Name() == "" {
 		return peerlease.Gap{}

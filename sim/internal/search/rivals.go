@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"driftlock/sim/internal/generate/space"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/search/overrun"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -92,7 +92,7 @@ func (s *Search) tryForOverlap(sc scenario.Scenario) (_ *outcome.Outcome, failur
 // failsByOverlap reports whether two clients have worked at once in a failed run, without an excuse. With promises, it
 // is enough that they could have.
 func (s *Search) failsByOverlap(o *outcome.Outcome) bool {
-	isOverlap := func(v verdict.Violation) bool {
+	isOverlap := func(v invariants.Violation) bool {
 		if v.Invariant == scenario.TrustedTooLong {
 			return v.Lease.IsPromised()
 		}

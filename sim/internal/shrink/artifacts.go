@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
@@ -23,14 +23,14 @@ func isArtifact(o, small *outcome.Outcome) bool {
 		return false
 	}
 	keep := o.Violation.Invariant
-	isBug := slices.ContainsFunc(o.Blamed.Bugs(), func(x verdict.Violation) bool { return x.Invariant == keep })
+	isBug := slices.ContainsFunc(o.Blamed.Bugs(), func(x invariants.Violation) bool { return x.Invariant == keep })
 	showsInTime := func(o *outcome.Outcome) bool {
-		return slices.ContainsFunc(o.Blamed.Violations, func(x verdict.Violation) bool {
+		return slices.ContainsFunc(o.Blamed.Violations, func(x invariants.Violation) bool {
 			return x.Invariant == keep && !(isBug && o.Blamed.IsExcused(x)) && x.End() <= int64(o.Scenario.Until)
 		})
 	}
-	isNewlyExcused := func(x verdict.Violation) bool {
-		wasExcused := func(y verdict.Violation) bool { return y.Excused && y.Invariant == x.Invariant }
+	isNewlyExcused := func(x invariants.Violation) bool {
+		wasExcused := func(y invariants.Violation) bool { return y.Excused && y.Invariant == x.Invariant }
 		return x.Excused && !slices.ContainsFunc(o.Blamed.Violations, wasExcused)
 	}
 	switch {
@@ -64,6 +64,6 @@ func heals(s *scenario.Scenario) bool {
 
 // IsHarder reports whether a scenario breaks an assumption of a lock that another meets.
 func IsHarder(sc, than scenario.Scenario) bool {
-	unmet := verdict.Assumptions(&than)
-	return slices.ContainsFunc(verdict.Assumptions(&sc), func(a verdict.Assumption) bool { return !slices.Contains(unmet, a) })
+	unmet := invariants.Assumptions(&than)
+	return slices.ContainsFunc(invariants.Assumptions(&sc), func(a invariants.Assumption) bool { return !slices.Contains(unmet, a) })
 }

@@ -13,10 +13,10 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/generate/space"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -69,7 +69,7 @@ func Violation(
 	tester := outcome.NewTester(opts...)
 	defer tester.Close()
 	o := tester.Plain(sc)
-	i := slices.IndexFunc(o.Blamed.Violations, func(x verdict.Violation) bool { return x.Invariant == keep })
+	i := slices.IndexFunc(o.Blamed.Violations, func(x invariants.Violation) bool { return x.Invariant == keep })
 	if i < 0 {
 		return sc, cmp.Or(o.Err, fmt.Errorf("sim: the scenario does not break %v", keep))
 	}
@@ -142,7 +142,7 @@ func (r *shrinker) inside(c scenario.Scenario) bool {
 
 // label sets the name, the description and the expectations of a scenario that was made
 // smaller.
-func label(sc, was *scenario.Scenario, keep scenario.Invariant, v *verdict.Verdict) {
+func label(sc, was *scenario.Scenario, keep scenario.Invariant, v *invariants.Verdict) {
 	const shrunk = "-shrunk"
 	if was.Name != "" {
 		sc.Name = strings.TrimSuffix(was.Name, shrunk) + shrunk

@@ -10,12 +10,12 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
-	"driftlock/sim/internal/base/flaw"
+	"driftlock/sim/internal/base/lockbug"
 	"driftlock/sim/internal/generate/space"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/shrink"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -36,9 +36,9 @@ func TestShrunkBugsAreNotExcused(t *testing.T) {
 	withShortMarks := world.LockedBy(func(p *world.Process) redlock.Locker { return shortMarks{p.Lock()} })
 	bugs := []plantedBug{
 		{name: "short marks", space: space.Schedules().VaryLock(), options: []world.Option{withShortMarks}},
-		{name: flaw.DriftAdded, space: space.Tame().VaryLock(), isFlaw: true},
-		{name: flaw.HalfQuorum, space: space.Tame().VaryLock(), isFlaw: true},
-		{name: flaw.ReleaseWithoutCompare, space: space.Faulty().VaryLock(), isFlaw: true},
+		{name: lockbug.DriftAdded, space: space.Tame().VaryLock(), isFlaw: true},
+		{name: lockbug.HalfQuorum, space: space.Tame().VaryLock(), isFlaw: true},
+		{name: lockbug.ReleaseWithoutCompare, space: space.Faulty().VaryLock(), isFlaw: true},
 	}
 	for _, bug := range bugs {
 		t.Run(bug.name, func(t *testing.T) {
@@ -66,7 +66,7 @@ const seedsTried = 2000
 type plantedBug struct {
 	name    string
 	space   space.Space
-	isFlaw  bool // of package flawed
+	isFlaw  bool // of package buggylock
 	options []world.Option
 }
 
@@ -86,7 +86,7 @@ func (bug plantedBug) checkShrinking(t *testing.T, first uint64) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		isKept := func(x verdict.Violation) bool { return x.Invariant == keep }
+		isKept := func(x invariants.Violation) bool { return x.Invariant == keep }
 		if !slices.ContainsFunc(verdictOf(t, small, bug.options...).Bugs(), isKept) {
 			t.Errorf("%s shrinks to a violation that is excused:\n%s", sc.Name, small.AppendJSON(nil))
 		}
@@ -105,7 +105,7 @@ func withCorrectLock(sc scenario.Scenario) scenario.Scenario {
 	return sc
 }
 
-func verdictOf(t *testing.T, sc scenario.Scenario, options ...world.Option) verdict.Verdict {
+func verdictOf(t *testing.T, sc scenario.Scenario, options ...world.Option) invariants.Verdict {
 	t.Helper()
 	v, err := outcome.Test(sc, options...)
 	if err != nil {

@@ -12,10 +12,10 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/testkit"
 	"driftlock/sim/internal/generate/space"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/shrink"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
@@ -49,7 +49,7 @@ func checkShrunk(t *testing.T, was, small scenario.Scenario, keep scenario.Invar
 		t.Errorf("breaks %v, and %v:\n%s", v.Broken(), how, text)
 	}
 	for _, u := range v.Unmet {
-		if !slices.ContainsFunc(verdict.Assumptions(&was), func(w verdict.Assumption) bool { return w == u }) {
+		if !slices.ContainsFunc(invariants.Assumptions(&was), func(w invariants.Assumption) bool { return w == u }) {
 			t.Errorf("breaks %v, which the first scenario did not", u)
 		}
 	}
@@ -71,7 +71,7 @@ func inTime(t *testing.T, sc scenario.Scenario, keep scenario.Invariant) bool {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return slices.ContainsFunc(v.Violations, func(x verdict.Violation) bool { return x.Invariant == keep && x.End() <= int64(sc.Until) })
+	return slices.ContainsFunc(v.Violations, func(x invariants.Violation) bool { return x.Invariant == keep && x.End() <= int64(sc.Until) })
 }
 
 // TestShrinkCatalogue shrinks every scenario of the catalogue, for each promise that it breaks.
@@ -121,7 +121,7 @@ func TestShrinkKeepsABug(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if !slices.ContainsFunc(v.Bugs(), func(x verdict.Violation) bool { return x.Invariant == keep }) {
+				if !slices.ContainsFunc(v.Bugs(), func(x invariants.Violation) bool { return x.Invariant == keep }) {
 					continue
 				}
 				small, err := shrink.Violation(t.Context(), space.Space{}, sc, keep)
@@ -129,7 +129,7 @@ func TestShrinkKeepsABug(t *testing.T) {
 					t.Fatal(err)
 				}
 				checkShrunk(t, sc, small, keep)
-				if u := verdict.Assumptions(&small); len(u) > 0 || len(small.Lock.Flaws) != 1 {
+				if u := invariants.Assumptions(&small); len(u) > 0 || len(small.Lock.Flaws) != 1 {
 					t.Errorf("seed %d: assumptions not kept: %v; flaws %v\n%s", seed, u, small.Lock.Flaws, small.AppendJSON(nil))
 				}
 				return

@@ -12,14 +12,14 @@ import (
 
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/scenario"
 )
 
 // A deadlineCheck finds the leases of a run that have tested their deadline.
 type deadlineCheck struct {
 	scenario   *scenario.Scenario
-	verdict    *verdict.Verdict
+	verdict    *invariants.Verdict
 	ttlChanges []ttlChange // in the order of time
 
 	hasMarkedWork bool // the run has a critical section or a tracked write
@@ -39,7 +39,7 @@ type ttlChange struct {
 func lastTenth(length int64) int64 { return length / 10 }
 
 // isNearDeadline reports whether a lease was held into the last tenth of its validity. The TTL is 0 if it is not known.
-func (c *deadlineCheck) isNearDeadline(lease *verdict.Lease, ttl time.Duration) bool {
+func (c *deadlineCheck) isNearDeadline(lease *invariants.Lease, ttl time.Duration) bool {
 	if arith.IsEndless(lease.Deadline) {
 		return c.hasKeyExpired(lease)
 	}
@@ -55,7 +55,7 @@ func (c *deadlineCheck) isNearDeadline(lease *verdict.Lease, ttl time.Duration) 
 }
 
 // isTestedByWork is for a lease that no lock has reported. Only marked work can show that such a lease lasted too long.
-func (c *deadlineCheck) isTestedByWork(lease *verdict.Lease) bool {
+func (c *deadlineCheck) isTestedByWork(lease *invariants.Lease) bool {
 	if !c.hasMarkedWork || c.pausesExcuse && c.wasHolderPaused(lease) {
 		return false
 	}
@@ -63,15 +63,15 @@ func (c *deadlineCheck) isTestedByWork(lease *verdict.Lease) bool {
 }
 
 // hasKeyExpired reports whether a key that existed at the grant of a lease has expired during the run.
-func (c *deadlineCheck) hasKeyExpired(lease *verdict.Lease) bool {
-	return slices.ContainsFunc(c.verdict.KeyLifetimes, func(key verdict.KeyLifetime) bool {
+func (c *deadlineCheck) hasKeyExpired(lease *invariants.Lease) bool {
+	return slices.ContainsFunc(c.verdict.KeyLifetimes, func(key invariants.KeyLifetime) bool {
 		existed := key.From <= lease.Granted && lease.Granted < key.To
-		return existed && key.Ends == verdict.Expired && key.To < int64(c.scenario.Until)
+		return existed && key.Ends == invariants.Expired && key.To < int64(c.scenario.Until)
 	})
 }
 
 // wasReleasedNearExpiry reports whether the key of a lease was deleted in the last tenth of its latest TTL.
-func (c *deadlineCheck) wasReleasedNearExpiry(lease *verdict.Lease) bool {
+func (c *deadlineCheck) wasReleasedNearExpiry(lease *invariants.Lease) bool {
 	for _, change := range slices.Backward(c.ttlChanges) {
 		if change.key == lease.Key && change.at < lease.TrustEnds {
 			left := change.at + change.ttl - lease.TrustEnds
@@ -82,7 +82,7 @@ func (c *deadlineCheck) wasReleasedNearExpiry(lease *verdict.Lease) bool {
 }
 
 // wasHolderPaused reports whether the holder of a lease was paused within one TTL before the lease ended.
-func (c *deadlineCheck) wasHolderPaused(lease *verdict.Lease) bool {
+func (c *deadlineCheck) wasHolderPaused(lease *invariants.Lease) bool {
 	leaseEnds := min(lease.TrustEnds, int64(c.scenario.Until))
 	longestTTL := int64(slices.Max(append([]time.Duration{time.Duration(c.scenario.Lock.TTL)}, c.verdict.TTLs...)))
 	return slices.ContainsFunc(c.scenario.Faults, func(f scenario.Fault) bool {

@@ -21,8 +21,8 @@ import (
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/driver/runner"
 	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/report/story"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
@@ -52,7 +52,7 @@ func onFake(p *sim.Process, f func()) error {
 }
 
 func wholeTrace(h *history.History) (text string) {
-	for line := range story.Select(h, verdict.Check(h), story.Filter{}) {
+	for line := range story.Select(h, invariants.Check(h), story.Filter{}) {
 		text += line.Text + "\n"
 	}
 	return text
@@ -240,7 +240,7 @@ func TestRunsWithAFakeRepeat(t *testing.T) {
 		if first.Hash() != second.Hash() {
 			t.Errorf("seed %d: the hashes differ", seed)
 		}
-		if v := verdict.Check(first); !v.OK() {
+		if v := invariants.Check(first); !v.OK() {
 			t.Errorf("seed %d: %v", seed, v.Worst().Text)
 		}
 	}

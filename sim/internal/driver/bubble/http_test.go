@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"driftlock/sim"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/scenario"
 )
 
@@ -151,7 +151,7 @@ func TestExitAfterSIGTERM(t *testing.T) {
 		}
 		os.Exit(3)
 	})
-	if err := verdict.Check(h).Err(); err != nil || starts.Load() != 3 || !global.TryLock() {
+	if err := invariants.Check(h).Err(); err != nil || starts.Load() != 3 || !global.TryLock() {
 		t.Errorf("%d starts: %v", starts.Load(), err)
 	}
 }

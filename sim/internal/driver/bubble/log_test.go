@@ -14,14 +14,14 @@ import (
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
 	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/report/story"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/simtest"
 )
 
 // trace returns the lines of a run that are about logs.
 func trace(h *history.History, f story.Filter) (text string) {
-	for line := range story.Select(h, verdict.Verdict{}, f) {
+	for line := range story.Select(h, invariants.Verdict{}, f) {
 		if strings.Contains(line.Text, "log") {
 			text += line.Text + "\n"
 		}

@@ -18,9 +18,9 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/driver/runner"
 	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/run/world"
 	"driftlock/sim/internal/usercode/scheduler"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 
@@ -132,7 +132,7 @@ func TestHoldsTakesTheMachinesTime(t *testing.T) {
 		time.Sleep(3 * time.Second)
 	}, scenario.Fault{Kind: "step", On: "c1", At: 3 * second, By: second})
 	var ends []time.Duration
-	for _, lease := range verdict.Check(h).Leases {
+	for _, lease := range invariants.Check(h).Leases {
 		ends = append(ends, time.Duration(lease.Deadline))
 	}
 	if fmt.Sprint(ends) != "[6s 4s]" {

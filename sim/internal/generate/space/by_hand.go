@@ -3,13 +3,13 @@ package space
 import (
 	"slices"
 
-	"driftlock/sim/internal/base/drawn"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/base/savedinput"
 	"driftlock/sim/scenario"
 )
 
 // DrawnSource is the Source of the scenarios of simtest.Scenarios.
-const DrawnSource = drawn.Source
+const DrawnSource = savedinput.Source
 
 // IsByHand reports whether a test has built a scenario by itself, as from scenario.Plain. The scenarios of spaces and
 // sweeps, and saved failures, say where they come from.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/scenario"
 )
 
@@ -145,7 +145,7 @@ func (d *draft) live() {
 	if !sc.Lock.Retry.Default {
 		sc.Lock.Retry = scenario.Retry{Min: d.ttl / 8, Max: max(d.ttl/2, 2*sc.Lock.NodeTimeout, 4e6)}
 	}
-	bound, why := verdict.LiveBound(&sc, d.sp.asked)
+	bound, why := invariants.LiveBound(&sc, d.sp.asked)
 	if why != "" || bound > int64(scenario.MaxSpan)/4 {
 		return // too few servers are left, say
 	}

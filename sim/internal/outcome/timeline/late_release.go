@@ -7,14 +7,14 @@ import (
 	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 )
 
 // LateRelease describes the release that has deleted a key of a lease while its holder still relied on that key. That
 // happens to a lock which uses one owner value for several attempts. It returns "" if the key lifetime has ended in another
 // way.
-func LateRelease(h *history.History, l verdict.Lease, b verdict.KeyLifetime) string {
-	if b.Ends != verdict.Freed || b.Owner != l.Owner || b.To >= l.TrustEnds {
+func LateRelease(h *history.History, l invariants.Lease, b invariants.KeyLifetime) string {
+	if b.Ends != invariants.Freed || b.Owner != l.Owner || b.To >= l.TrustEnds {
 		return ""
 	}
 	step, _ := event.Removal(h, event.Value{Node: b.Node, Key: b.Key, Owner: b.Owner, From: b.From, To: b.To})
@@ -33,7 +33,7 @@ func LateRelease(h *history.History, l verdict.Lease, b verdict.KeyLifetime) str
 
 // followsWinningAcquire reports whether the server of a step has executed, before that step, the acquire of the attempt that
 // got the lease. A release before that acquire only cleans up after an earlier attempt.
-func followsWinningAcquire(h *history.History, l verdict.Lease, step int) (follows bool) {
+func followsWinningAcquire(h *history.History, l invariants.Lease, step int) (follows bool) {
 	for i := 0; i < len(h.All); i++ {
 		e := &h.All[i]
 		if h.Text(e.Owner) != l.Owner {

@@ -7,13 +7,13 @@ import (
 	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 )
 
 // This file tells the TTLs of leases from those of other keys that are set with NX, such as markers and nonces.
 
 // LockTTLs returns the TTLs of the known locks that were held in a run.
-func LockTTLs(h *history.History, v *verdict.Verdict) []time.Duration {
+func LockTTLs(h *history.History, v *invariants.Verdict) []time.Duration {
 	held := map[string]bool{}
 	for i := range v.Leases {
 		held[v.Leases[i].Key] = true
@@ -23,7 +23,7 @@ func LockTTLs(h *history.History, v *verdict.Verdict) []time.Duration {
 
 // WithLeaseTTLs returns a verdict that has only the TTLs of leases, for a report. If the code marks work but no lock is known, a
 // lease is a key that was asked for more than once.
-func WithLeaseTTLs(h *history.History, v verdict.Verdict) verdict.Verdict {
+func WithLeaseTTLs(h *history.History, v invariants.Verdict) invariants.Verdict {
 	ttls := LockTTLs(h, &v)
 	if len(ttls) == 0 && HasLock(h) {
 		isRetaken := map[string]bool{}
@@ -40,7 +40,7 @@ func WithLeaseTTLs(h *history.History, v verdict.Verdict) verdict.Verdict {
 }
 
 // ttlsOf returns the TTLs that locks have reported, and those of some keys.
-func ttlsOf(h *history.History, v *verdict.Verdict, keys map[string]bool) []time.Duration {
+func ttlsOf(h *history.History, v *invariants.Verdict, keys map[string]bool) []time.Duration {
 	used := map[time.Duration]bool{}
 	for i := range h.All {
 		switch e := &h.All[i]; {

@@ -6,7 +6,7 @@ import (
 	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/scenario"
 )
 
@@ -19,7 +19,7 @@ type term struct {
 }
 
 // termsOf returns the terms of each lease. A lease has none if its TTL or its deadline is not known.
-func (b *builder) termsOf(leases []verdict.Lease) [][]term {
+func (b *builder) termsOf(leases []invariants.Lease) [][]term {
 	type holder struct{ client, key, owner string }
 	type found struct {
 		term

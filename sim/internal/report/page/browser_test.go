@@ -9,8 +9,8 @@ import (
 
 	"driftlock/internal/testkit/webtest"
 	"driftlock/sim/internal/driver/runner"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -64,8 +64,8 @@ func lostUpdatePage(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := verdict.Check(h)
-	v.Violations = []verdict.Violation{{Invariant: scenario.LostUpdate, At: v.Worst().At, Key: "balance"}}
+	v := invariants.Check(h)
+	v.Violations = []invariants.Violation{{Invariant: scenario.LostUpdate, At: v.Worst().At, Key: "balance"}}
 	var b strings.Builder
 	if err := HTML(&b, h, v, Options{}); err != nil {
 		t.Fatal(err)

@@ -6,7 +6,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/history"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/scenario"
 )
 
@@ -33,7 +33,7 @@ func TestFirstViewHasTheCauses(t *testing.T) {
 		b := builder{
 			chart: chart{At: int64(45 * s)},
 			h:     &history.History{Scenario: scenario.Scenario{Faults: c.faults}},
-			v:     verdict.Verdict{Violations: []verdict.Violation{{Invariant: scenario.TwoHolders}}},
+			v:     invariants.Verdict{Violations: []invariants.Violation{{Invariant: scenario.TwoHolders}}},
 		}
 		if got := clock.Duration(b.firstCause(int64(43 * s))); got != c.want {
 			t.Errorf("%s: the view begins at %v, want %v", name, got, c.want)

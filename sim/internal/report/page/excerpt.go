@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"driftlock/sim/internal/history"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/scenario"
 )
 
@@ -29,35 +29,35 @@ func (s span) String() string {
 type subject struct {
 	at     int64
 	key    string
-	leases []verdict.Lease // those involved, the earliest first
+	leases []invariants.Lease // those involved, the earliest first
 }
 
-func subjectOf(h *history.History, v verdict.Verdict, failed bool) subject {
+func subjectOf(h *history.History, v invariants.Verdict, failed bool) subject {
 	if !v.OK() {
 		x := v.Worst()
 		s := subject{at: x.At, key: x.Key}
-		for _, l := range []*verdict.Lease{x.Other, x.Lease} {
+		for _, l := range []*invariants.Lease{x.Other, x.Lease} {
 			if l != nil {
 				s.leases = append(s.leases, *l)
 			}
 		}
 		if x.Invariant == scenario.LostUpdate && len(v.Leases) > 0 { // its key is a resource
-			s.key = nearest(v.Leases, 1, func(l *verdict.Lease) int64 { return span{l.Granted, l.TrustEnds}.distance(x.At) })[0].Key
+			s.key = nearest(v.Leases, 1, func(l *invariants.Lease) int64 { return span{l.Granted, l.TrustEnds}.distance(x.At) })[0].Key
 		}
-		slices.SortStableFunc(s.leases, func(a, b verdict.Lease) int { return cmp.Compare(a.Granted, b.Granted) })
+		slices.SortStableFunc(s.leases, func(a, b invariants.Lease) int { return cmp.Compare(a.Granted, b.Granted) })
 		return s
 	}
 	if failed || len(v.Leases) == 0 {
 		return subject{at: h.End}
 	}
-	margin := func(l verdict.Lease) int64 {
+	margin := func(l invariants.Lease) int64 {
 		if !l.RanOut() {
 			return scenario.Never // it only measures the latency of the release
 		}
 		return int64(l.Margin())
 	}
-	l := slices.MinFunc(v.Leases, func(a, b verdict.Lease) int { return cmp.Compare(margin(a), margin(b)) })
-	return subject{at: min(l.TrustEnds, h.End), key: l.Key, leases: []verdict.Lease{l}}
+	l := slices.MinFunc(v.Leases, func(a, b invariants.Lease) int { return cmp.Compare(margin(a), margin(b)) })
+	return subject{at: min(l.TrustEnds, h.End), key: l.Key, leases: []invariants.Lease{l}}
 }
 
 // distance returns how far something of an owner is from the subject. What is part of it comes first.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"driftlock/sim/internal/driver/runner"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -20,7 +20,7 @@ func render(t *testing.T, sc scenario.Scenario, opts ...world.Option) (text stri
 		t.Fatal(err)
 	}
 	var b strings.Builder
-	if err := HTML(&b, h, verdict.Check(h), Options{Scenario: h.Scenario}); err != nil {
+	if err := HTML(&b, h, invariants.Check(h), Options{Scenario: h.Scenario}); err != nil {
 		t.Fatal(err)
 	}
 	if b.Len() >= 5e6 {

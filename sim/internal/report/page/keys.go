@@ -7,7 +7,7 @@ import (
 	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 )
 
 // A storedKey is the lifetime of a key on a server.
@@ -27,13 +27,13 @@ func (b *builder) addKeys() {
 		holders[l.Owner] = l.Client
 	}
 	setters := b.setters()
-	kept := excerpt(b, "key lifetimes", b.v.KeyLifetimes, b.events/4, func(k *verdict.KeyLifetime) int64 {
+	kept := excerpt(b, "key lifetimes", b.v.KeyLifetimes, b.events/4, func(k *invariants.KeyLifetime) int64 {
 		return b.subject.distance(k.Owner, span{k.From, k.To})
 	})
 	for _, k := range kept {
 		ends := k.Ends.String()
 		_, overwritten := event.Removal(b.h, event.Value{Node: k.Node, Key: k.Key, Owner: k.Owner, From: k.From, To: k.To})
-		if overwritten && k.Ends == verdict.Deleted {
+		if overwritten && k.Ends == invariants.Deleted {
 			ends = "overwritten"
 		}
 		if k.To > b.End {
@@ -55,7 +55,7 @@ func (b *builder) addKeys() {
 
 // addPromises draws each promise as a key in the lane of its voter.
 func (b *builder) addPromises() {
-	distance := func(p *verdict.Promise) int64 { return span{p.From, p.To}.distance(b.At) }
+	distance := func(p *invariants.Promise) int64 { return span{p.From, p.To}.distance(b.At) }
 	for _, p := range excerpt(b, "promises", b.v.Promises, b.events/4, distance) {
 		k := storedKey{
 			span: b.within(p.From, p.To), Lane: b.laneOf(b.h.Scenario.Place(p.Node)), Key: clip(p.Key), Holder: b.laneOf(p.Owner),
@@ -91,7 +91,7 @@ func (b *builder) setters() map[setting]int {
 
 // holdsByKey reports whether a client has an inferred lease while a key exists. Such a lease goes on if the client
 // sets the key again with another value, so its owner value does not identify all its keys.
-func (b *builder) holdsByKey(lane int, k verdict.KeyLifetime) bool {
+func (b *builder) holdsByKey(lane int, k invariants.KeyLifetime) bool {
 	key := clip(k.Key)
 	return slices.ContainsFunc(b.Leases, func(l lease) bool {
 		return l.Inferred && l.Lane == lane && l.From < k.To && k.From <= l.To && l.Key == key

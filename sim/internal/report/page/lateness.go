@@ -3,12 +3,12 @@ package page
 import (
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/scenario"
 )
 
 // lateness returns by how much a write has come too late, or nil. That is the margin that the writer lacks.
-func lateness(h *history.History, x *verdict.Violation) *span {
+func lateness(h *history.History, x *invariants.Violation) *span {
 	switch {
 	case x.Invariant == scenario.StaleWrite && x.Other != nil:
 		return &span{x.Other.Granted, x.At}

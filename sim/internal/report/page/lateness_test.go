@@ -6,8 +6,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/driver/runner"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -25,7 +25,7 @@ func TestLateWriteIsDrawnWithItsLateness(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v := verdict.Check(h)
+		v := invariants.Check(h)
 		c, _ := chartOf(h, v, subjectOf(h, v, false), mostEvents)
 		if late := c.Violations[0].Late; late == nil || time.Duration(late.To-late.From).Round(time.Millisecond) != time.Second {
 			t.Errorf("the write is late %v, want a second", late)

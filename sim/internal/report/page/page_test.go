@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"driftlock/sim/internal/driver/runner"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/scenario"
 )
 
@@ -27,7 +27,7 @@ func write(t *testing.T, w io.Writer, name string, o Options, change func(*scena
 		t.Fatal(err)
 	}
 	o.Scenario = sc
-	return HTML(w, h, verdict.Check(h), o)
+	return HTML(w, h, invariants.Check(h), o)
 }
 
 // Strings of a run never become markup or scripts.

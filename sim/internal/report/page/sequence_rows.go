@@ -8,13 +8,13 @@ import (
 	"slices"
 
 	kinds "driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/callinfo"
 	"driftlock/sim/internal/history/event"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome/timeline"
 	"driftlock/sim/internal/report/story"
-	"driftlock/sim/internal/verdict"
 )
 
 // The sequence diagram of an HTML report has a lane for each machine, and a row for each message or note. This file makes
@@ -166,13 +166,13 @@ func (s *sequencer) addFaults() {
 		add(callinfo.Instant{At: int64(f.At)}, s.lane(f.On), f.Says(&sc, []string{f.On}))
 	}
 	sc.Faults = nil
-	for _, cut := range explain.Faults(sc) {
+	for _, cut := range findcause.Faults(sc) {
 		add(callinfo.Instant{At: int64(cut.At)}, noLane, cut.Text)
 	}
 }
 
 // addNotes adds the logs, and what else the trace says about an event.
-func (s *sequencer) addNotes(v verdict.Verdict) {
+func (s *sequencer) addNotes(v invariants.Verdict) {
 	symptoms := s.timeline.Symptoms()
 	for _, r := range symptoms.Failed {
 		text := fmt.Sprintf("%s's %s failed: %s", s.h.Scenario.Clients[r.Client].Name, r.Name, r.Trip.Error)
@@ -210,7 +210,7 @@ func (s *sequencer) addNotes(v verdict.Verdict) {
 }
 
 // addFailure adds one that no event tells of, as that of a check after the run.
-func (s *sequencer) addFailure(v verdict.Verdict, failure string) {
+func (s *sequencer) addFailure(v invariants.Verdict, failure string) {
 	r := row{at: callinfo.Instant{Step: math.MaxInt, At: s.h.End}, turn: ofFailure, Shape: note, Mark: failureMark, From: noLane}
 	hasEvent := slices.ContainsFunc(s.h.All, func(e history.Event) bool { return e.Kind == history.Failed })
 	if failure != "" && !hasEvent {

@@ -14,11 +14,11 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -36,24 +36,24 @@ import (
 
 // Head returns the rows with which the report of a run begins: who of sc took part, the verdict, and its reasons.
 // Why may be nil. So a verdict can be printed at once, and the rows of its explanation when that is ready.
-func Head(h *history.History, sc scenario.Scenario, v verdict.Verdict, why *explain.Explanation) prose.Rows {
+func Head(h *history.History, sc scenario.Scenario, v invariants.Verdict, why *findcause.Explanation) prose.Rows {
 	return append(prose.Rows{prose.RowOf("With:", Setup(h, sc, v)), VerdictRow(h, v)}, Reasons(v, why)...)
 }
 
 // VerdictRow returns the row that says whether a run has violated an invariant.
-func VerdictRow(h *history.History, v verdict.Verdict) prose.Row {
+func VerdictRow(h *history.History, v invariants.Verdict) prose.Row {
 	label := "OK:"
 	switch {
 	case !v.OK():
 		label = "Broken:"
-	case len(v.Leases) == 0 && verdict.RightRefusal(h) == "":
+	case len(v.Leases) == 0 && invariants.RightRefusal(h) == "":
 		label = "Unknown:"
 	}
 	return prose.RowOf(label, Headline(h, v))
 }
 
 // Setup lists the participants sc of a run, and the servers on which its code has called a fake.
-func Setup(h *history.History, sc scenario.Scenario, v verdict.Verdict) string {
+func Setup(h *history.History, sc scenario.Scenario, v invariants.Verdict) string {
 	roles := event.RolesOf(h)
 	if len(roles.Fakes) == 0 {
 		return machinesAndLock(sc, v)
@@ -63,7 +63,7 @@ func Setup(h *history.History, sc scenario.Scenario, v verdict.Verdict) string {
 }
 
 // machinesAndLock lists the machines and TTLs, and the settings of package redlock's lock if that has run.
-func machinesAndLock(sc scenario.Scenario, v verdict.Verdict) string {
+func machinesAndLock(sc scenario.Scenario, v invariants.Verdict) string {
 	const mostTTLs = 6 // code may draw them at random
 	clients, places := sc.Machines()
 	hosts := sc.Hosts()
@@ -103,7 +103,7 @@ func machinesAndLock(sc scenario.Scenario, v verdict.Verdict) string {
 	if len(ttls) > 0 {
 		parts = append(parts, several("TTL", ttls))
 	}
-	reported := slices.ContainsFunc(v.Leases, func(l verdict.Lease) bool { return !l.Inferred() })
+	reported := slices.ContainsFunc(v.Leases, func(l invariants.Lease) bool { return !l.Inferred() })
 	isAboutOtherCode := !reported && (len(v.Leases) > 0 || rules.IsService(&sc))
 	if isAboutOtherCode || !v.UsesRedlock() { // the scenario does not configure the code's own lock
 		return strings.Join(parts, "; ")
@@ -129,13 +129,13 @@ func several(what string, names []string) string {
 }
 
 // Headline returns the worst violation or, if there is none, how close it was.
-func Headline(h *history.History, v verdict.Verdict) string {
+func Headline(h *history.History, v invariants.Verdict) string {
 	if !v.OK() {
 		return v.Worst().Text + "."
 	}
 	l, ok := closest(v)
 	if !ok {
-		return cmp.Or(verdict.RightRefusal(h), "No lock was granted, so the run is inconclusive.")
+		return cmp.Or(invariants.RightRefusal(h), "No lock was granted, so the run is inconclusive.")
 	}
 	text := "No invariant was violated."
 	if margin, isKnown := l.DriftMargin(); isKnown && l.RanOut() {
@@ -146,7 +146,7 @@ func Headline(h *history.History, v verdict.Verdict) string {
 }
 
 // Reasons returns the other violations, the causes, and what would have prevented them.
-func Reasons(v verdict.Verdict, why *explain.Explanation) (list prose.Rows) {
+func Reasons(v invariants.Verdict, why *findcause.Explanation) (list prose.Rows) {
 	if v.OK() {
 		for _, text := range v.Warnings {
 			list = append(list, prose.RowOf("Note:", text+"."))
@@ -171,7 +171,7 @@ func Reasons(v verdict.Verdict, why *explain.Explanation) (list prose.Rows) {
 
 // closest returns the lease with the smallest margin. Those that ran out come first, because
 // only their holders have used all of their time.
-func closest(v verdict.Verdict) (best verdict.Lease, ok bool) {
+func closest(v invariants.Verdict) (best invariants.Lease, ok bool) {
 	for _, l := range v.Leases {
 		if !ok || isCloser(l, best) {
 			best, ok = l, true
@@ -180,7 +180,7 @@ func closest(v verdict.Verdict) (best verdict.Lease, ok bool) {
 	return best, ok
 }
 
-func isCloser(a, b verdict.Lease) bool {
+func isCloser(a, b invariants.Lease) bool {
 	if a.RanOut() != b.RanOut() {
 		return a.RanOut()
 	}

@@ -11,15 +11,15 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/recorded"
 	"driftlock/sim/internal/driver/runner"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/report/story"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
-func run(t *testing.T, file string, w func(*world.Process)) (*history.History, verdict.Verdict) {
+func run(t *testing.T, file string, w func(*world.Process)) (*history.History, invariants.Verdict) {
 	t.Helper()
 	sc, err := scenario.Load(file)
 	if err != nil {
@@ -33,14 +33,14 @@ func run(t *testing.T, file string, w func(*world.Process)) (*history.History, v
 	if err != nil {
 		t.Fatal(err)
 	}
-	return h, verdict.Check(h)
+	return h, invariants.Check(h)
 }
 
 // printed returns everything that the package writes about a run.
-func printed(t *testing.T, h *history.History, v verdict.Verdict, all bool) string {
+func printed(t *testing.T, h *history.History, v invariants.Verdict, all bool) string {
 	t.Helper()
 	var b bytes.Buffer
-	b.WriteString(story.Head(h, h.Scenario, v, explain.Why(h.Scenario, v)).String())
+	b.WriteString(story.Head(h, h.Scenario, v, findcause.Why(h.Scenario, v)).String())
 	b.WriteByte('\n')
 	b.WriteString(story.Draw(h, v).String())
 	b.WriteByte('\n')

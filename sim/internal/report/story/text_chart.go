@@ -7,9 +7,9 @@ import (
 	"unicode/utf8"
 
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/internal/history"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/scenario"
 )
 
@@ -47,7 +47,7 @@ type Bar struct {
 
 // Draw makes the chart of a run. It looks at the first violation or, if there is
 // none, at the lock that came closest to one.
-func Draw(h *history.History, v verdict.Verdict) *TextChart {
+func Draw(h *history.History, v invariants.Verdict) *TextChart {
 	p := &TextChart{}
 	p.look(h, v)
 	end := max(p.To, h.End)
@@ -69,7 +69,7 @@ func Draw(h *history.History, v verdict.Verdict) *TextChart {
 			p.Rows = append(p.Rows, trust, blocked)
 		}
 	}
-	for _, f := range explain.Faults(h.Scenario) {
+	for _, f := range findcause.Faults(h.Scenario) {
 		p.Rows = append(p.Rows, Row{Name: f.Text, Sort: Wrong, Bars: []Bar{{int64(f.At), min(int64(f.At+f.For), end)}}})
 	}
 	broken := map[string]int{} // where each invariant has its row
@@ -92,8 +92,8 @@ func Draw(h *history.History, v verdict.Verdict) *TextChart {
 type holder struct{ client, key string }
 
 // groupLeases returns the keys in the order of their first grants, and the leases of each client on each key.
-func groupLeases(leases []verdict.Lease) (keys []string, byHolder map[holder][]*verdict.Lease) {
-	byHolder = map[holder][]*verdict.Lease{}
+func groupLeases(leases []invariants.Lease) (keys []string, byHolder map[holder][]*invariants.Lease) {
+	byHolder = map[holder][]*invariants.Lease{}
 	isListed := map[string]bool{}
 	for i := range leases {
 		l := &leases[i]
@@ -107,18 +107,18 @@ func groupLeases(leases []verdict.Lease) (keys []string, byHolder map[holder][]*
 }
 
 // look finds the part of the run and the lock that the chart is about.
-func (p *TextChart) look(h *history.History, v verdict.Verdict) {
-	var leases []verdict.Lease
+func (p *TextChart) look(h *history.History, v invariants.Verdict) {
+	var leases []invariants.Lease
 	p.From, p.To = scenario.Never, 0
 	wrong := int64(0) // how long an invariant was violated
 	if v.OK() {
 		best, _ := closest(v)
-		leases = slices.DeleteFunc(slices.Clone(v.Leases), func(l verdict.Lease) bool { return l.Key != best.Key })
+		leases = slices.DeleteFunc(slices.Clone(v.Leases), func(l invariants.Lease) bool { return l.Key != best.Key })
 	} else {
 		x := v.Worst()
 		p.key, p.From, wrong = x.Key, x.At, max(0, -int64(x.Margin))
 		p.To = x.At + wrong
-		for _, l := range []*verdict.Lease{x.Lease, x.Other} {
+		for _, l := range []*invariants.Lease{x.Lease, x.Other} {
 			if l != nil {
 				leases = append(leases, *l)
 			}

@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome/timeline"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -78,7 +78,7 @@ func (f Filter) includes(at int64) bool {
 // Select yields what happened in a run, in order: its events and, between them, what no machine notices,
 // such as the expiry of a key. A request appears where its server executed it, with that time, and with the step at which it was
 // sent. If it has waited long, that step has a line of its own. Select formats only the events that it yields.
-func Select(h *history.History, v verdict.Verdict, f Filter) iter.Seq[Line] {
+func Select(h *history.History, v invariants.Verdict, f Filter) iter.Seq[Line] {
 	return selectLines(h, v, selection{Filter: f})
 }
 
@@ -86,7 +86,7 @@ func Select(h *history.History, v verdict.Verdict, f Filter) iter.Seq[Line] {
 func (l Line) precedes(at int64) bool { return l.At < at || (l.At == at && !l.Broken) }
 
 // unnoticed returns the lines that belong to no event, in order.
-func unnoticed(h *history.History, v verdict.Verdict, f Filter) []Line {
+func unnoticed(h *history.History, v invariants.Verdict, f Filter) []Line {
 	lines := slices.Concat(faults(h), ends(h, v, f))
 	for _, x := range v.Violations {
 		text := fmt.Sprintf("VIOLATION %v: %s", x.Invariant, x.Text) + siteOf(x.Call)
@@ -122,7 +122,7 @@ func faults(h *history.History) (lines []Line) {
 	if recoveryFrom := rules.RecoveryFrom(&h.Scenario); recoveryFrom <= h.End {
 		lines = append(lines, Line{At: recoveryFrom, Text: "the faults are over"})
 	}
-	for _, f := range explain.Faults(withoutInjections(h)) {
+	for _, f := range findcause.Faults(withoutInjections(h)) {
 		if int64(f.At) <= h.End {
 			lines = append(lines, Line{At: int64(f.At), Text: prose.Clean(f.Text)})
 		}
@@ -139,8 +139,8 @@ func withoutInjections(h *history.History) scenario.Scenario {
 
 // ends returns when holders stopped trusting their locks, and when servers dropped the keys,
 // unless the holder had released them and no longer relied on them.
-func ends(h *history.History, v verdict.Verdict, f Filter) (lines []Line) {
-	holder, outlasting := map[string]string{}, map[string][]verdict.Lease{} // by owner value
+func ends(h *history.History, v invariants.Verdict, f Filter) (lines []Line) {
+	holder, outlasting := map[string]string{}, map[string][]invariants.Lease{} // by owner value
 	for _, l := range v.Leases {
 		holder[l.Owner] = l.Client
 		if l.Margin() < 0 {
@@ -172,7 +172,7 @@ func ends(h *history.History, v verdict.Verdict, f Filter) (lines []Line) {
 			continue
 		}
 		step, overwritten := event.Removal(h, event.Value{Node: b.Node, Key: b.Key, Owner: b.Owner, From: b.From, To: b.To})
-		if overwritten && b.Ends == verdict.Deleted {
+		if overwritten && b.Ends == invariants.Deleted {
 			e.how = "overwritten"
 		} else if overwritten { // the key had expired or was lost, and is set anew in the same instant
 			step = 0
@@ -198,8 +198,8 @@ func ends(h *history.History, v verdict.Verdict, f Filter) (lines []Line) {
 
 // howEnded says why a server no longer has a key. It returns "" for a release, unless that has taken the key from one of
 // the leases.
-func howEnded(h *history.History, b verdict.KeyLifetime, leases []verdict.Lease) (how string) {
-	if b.Ends != verdict.Freed {
+func howEnded(h *history.History, b invariants.KeyLifetime, leases []invariants.Lease) (how string) {
+	if b.Ends != invariants.Freed {
 		return b.Ends.String()
 	}
 	for _, l := range leases {
@@ -210,7 +210,7 @@ func howEnded(h *history.History, b verdict.KeyLifetime, leases []verdict.Lease)
 
 // Trace writes the lines that a filter selects, with a sentence for each step that matters. With Filter.All, it writes
 // every event on a line that begins with its step.
-func Trace(w io.Writer, h *history.History, v verdict.Verdict, f Filter) error {
+func Trace(w io.Writer, h *history.History, v invariants.Verdict, f Filter) error {
 	if about := h.Scenario.About; about != "" {
 		if err := prose.Para(w, "", about); err != nil {
 			return err

@@ -11,8 +11,8 @@ import (
 	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome/timeline"
-	"driftlock/sim/internal/verdict"
 )
 
 // This file writes the lines of a trace for the requests of the code under test. A client that polls for a lock sends the
@@ -94,7 +94,7 @@ type folder struct {
 	last    int64               // when the last of them took effect, or a later detail was shown
 }
 
-func newFolder(h *history.History, v verdict.Verdict) *folder {
+func newFolder(h *history.History, v invariants.Verdict) *folder {
 	const mostDecisive = 20
 	f := &folder{h: h, timeline: timeline.OfVerdict(h, v), seen: map[repeat]bool{}, news: map[int]bool{}}
 	f.replies = map[question]string{}

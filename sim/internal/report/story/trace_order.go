@@ -8,8 +8,8 @@ import (
 	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome/timeline"
-	"driftlock/sim/internal/verdict"
 )
 
 // This file merges the lines of a trace from three sources: the events, the executions of requests, and what has no step.
@@ -22,7 +22,7 @@ type narrator struct {
 	pending []Line // those without a step that are still to come, in order
 }
 
-func selectLines(h *history.History, v verdict.Verdict, f selection) iter.Seq[Line] {
+func selectLines(h *history.History, v invariants.Verdict, f selection) iter.Seq[Line] {
 	return func(yield func(Line) bool) {
 		n := narrator{yield: yield, repeats: newFolder(h, v), pending: unnoticed(h, v, f.Filter)}
 		// An unfolded trace is compared with that of another run, so its lines must not depend on whether a grant follows.

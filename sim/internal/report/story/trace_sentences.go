@@ -14,26 +14,26 @@ import (
 	"driftlock/sim/internal/base/prose"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome/timeline"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
 // A formatter writes events as sentences.
 type formatter struct {
 	h        *history.History
-	v        verdict.Verdict
+	v        invariants.Verdict
 	filter   selection
 	timeline *timeline.Timeline
-	ownLocks bool                              // no lock reports to the simulator, so the commands tell what happens
-	attempts map[event.Process]int             // since the process called Acquire
-	allowed  map[history.Text]allowance        // by owner value
-	first    map[int16]int16                   // the first process of each client's latest program
-	locks    []string                          // the keys for which a process has called Acquire
-	step     int                               // of the event that take got last
-	calls    []history.Call                    // of that event
-	byOwner  map[string][]*verdict.KeyLifetime // nil until the first grant
-	taken    int                               // how many of the history's calls belong to events up to that one
+	ownLocks bool                                 // no lock reports to the simulator, so the commands tell what happens
+	attempts map[event.Process]int                // since the process called Acquire
+	allowed  map[history.Text]allowance           // by owner value
+	first    map[int16]int16                      // the first process of each client's latest program
+	locks    []string                             // the keys for which a process has called Acquire
+	step     int                                  // of the event that take got last
+	calls    []history.Call                       // of that event
+	byOwner  map[string][]*invariants.KeyLifetime // nil until the first grant
+	taken    int                                  // how many of the history's calls belong to events up to that one
 
 	extended history.Event // the last event of that kind
 	isRepeat bool          // it only repeats the one before it, as the extend after a refill does if messages take no time
@@ -99,7 +99,7 @@ func (t *formatter) isDetail(e *history.Event) bool {
 	case history.Extended:
 		return t.isRepeat
 	case history.Promised: // of its renewals, only the last matters
-		return !slices.ContainsFunc(t.v.Promises, func(p verdict.Promise) bool {
+		return !slices.ContainsFunc(t.v.Promises, func(p invariants.Promise) bool {
 			return p.Node == event.Voter(&t.h.Scenario, e) && (p.From == e.At || p.Renewed == e.At)
 		})
 	}
@@ -143,9 +143,9 @@ func (t *formatter) client(e history.Event) string {
 }
 
 // lifetimesOf yields the key lifetimes of an owner. A search of all key lifetimes for each grant would take quadratic time.
-func (t *formatter) lifetimesOf(owner string) iter.Seq[*verdict.KeyLifetime] {
+func (t *formatter) lifetimesOf(owner string) iter.Seq[*invariants.KeyLifetime] {
 	if t.byOwner == nil {
-		t.byOwner = map[string][]*verdict.KeyLifetime{}
+		t.byOwner = map[string][]*invariants.KeyLifetime{}
 		for i := range t.v.KeyLifetimes {
 			b := &t.v.KeyLifetimes[i]
 			t.byOwner[b.Owner] = append(t.byOwner[b.Owner], b)
@@ -162,7 +162,7 @@ func (t *formatter) lock(e history.Event) string {
 		return "asks for the lock on " + key
 	case history.Granted:
 		owner := t.h.Text(e.Owner)
-		from := verdict.Keepers(&t.h.Scenario, t.lifetimesOf(owner), owner, t.h.Text(e.Key), e.At)
+		from := invariants.Keepers(&t.h.Scenario, t.lifetimesOf(owner), owner, t.h.Text(e.Key), e.At)
 		if from != "" {
 			from = " from " + from
 		}

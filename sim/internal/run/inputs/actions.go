@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/base/drawn"
 	"driftlock/sim/internal/base/prng"
+	"driftlock/sim/internal/base/savedinput"
 	"driftlock/sim/internal/run/rules"
 )
 
@@ -51,11 +51,11 @@ func (s *Source) mixOf(names []string) mix {
 	return m
 }
 
-func (m mix) sequence(key uint64) (actions []drawn.Action) {
+func (m mix) sequence(key uint64) (actions []savedinput.Action) {
 	random := prng.NewStream(key)
 	for range m.length(&random) {
 		name := m.choices[prng.Below(random.Next(), int64(len(m.choices)))]
-		actions = append(actions, drawn.Action{Name: name, After: m.pace * clock.Duration(prng.Below(random.Next(), 4))})
+		actions = append(actions, savedinput.Action{Name: name, After: m.pace * clock.Duration(prng.Below(random.Next(), 4))})
 	}
 	return actions
 }

@@ -3,7 +3,7 @@ package inputs
 import (
 	"slices"
 
-	"driftlock/sim/internal/base/drawn"
+	"driftlock/sim/internal/base/savedinput"
 )
 
 // This file has the probes: calls of an action in the recovery period, which show whether the service works again.
@@ -18,7 +18,7 @@ type Result struct {
 
 // Probe returns a step that belongs to no sequence. Its arguments follow from the seed, and are never pinned.
 func (s *Source) Probe(p Process, name string, round int) *Step {
-	return &Step{Action: drawn.Action{Name: name}, Process: p, Round: round, source: s, key: s.key(p.Name(), "probe "+name, round)}
+	return &Step{Action: savedinput.Action{Name: name}, Process: p, Round: round, source: s, key: s.key(p.Name(), "probe "+name, round)}
 }
 
 // Finished returns the named steps that have applied and returned, in the order in which they began. The source may be nil.

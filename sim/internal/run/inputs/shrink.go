@@ -5,17 +5,17 @@ import (
 	"context"
 	"slices"
 
-	"driftlock/sim/internal/base/drawn"
+	"driftlock/sim/internal/base/savedinput"
 	"driftlock/sim/internal/base/tape"
 )
 
 // This file pins the inputs of a run that has ended, and makes them simpler.
 
 // Pinned returns inputs with which the run draws the same whatever its seed. Was are those of its scenario.
-func (s *Source) Pinned(was drawn.Inputs) drawn.Inputs {
-	all := drawn.Inputs{Seed: was.Seed, Like: was.Like, Pinned: true}
+func (s *Source) Pinned(was savedinput.Inputs) savedinput.Inputs {
+	all := savedinput.Inputs{Seed: was.Seed, Like: was.Like, Pinned: true}
 	for _, e := range s.sorted() {
-		in := drawn.Input{On: e.on, Label: e.Label, Text: e.Text, Tape: e.Tape}
+		in := savedinput.Input{On: e.on, Label: e.Label, Text: e.Text, Tape: e.Tape}
 		for _, step := range e.steps {
 			in.Actions = append(in.Actions, step.Drawn())
 		}
@@ -34,11 +34,11 @@ func (s *Source) sorted() []*entry {
 // A Shrinker edits pinned inputs, and keeps each edit with which the run still fails.
 type Shrinker struct {
 	Context context.Context
-	Best    drawn.Inputs
-	Fails   func(drawn.Inputs) bool
+	Best    savedinput.Inputs
+	Fails   func(savedinput.Inputs) bool
 }
 
-func (s *Shrinker) try(edit func(*drawn.Inputs)) bool {
+func (s *Shrinker) try(edit func(*savedinput.Inputs)) bool {
 	if s.Context.Err() != nil {
 		return false
 	}
@@ -53,12 +53,12 @@ func (s *Shrinker) try(edit func(*drawn.Inputs)) bool {
 
 // Shorten takes out values, actions and waits.
 func (s *Shrinker) Shorten() {
-	shorten(s, func(all *drawn.Inputs) *[]drawn.Input { return &all.Drawn })
+	shorten(s, func(all *savedinput.Inputs) *[]savedinput.Input { return &all.Drawn })
 	for i := range s.Best.Drawn {
-		shorten(s, func(all *drawn.Inputs) *[]drawn.Action { return &all.Drawn[i].Actions })
+		shorten(s, func(all *savedinput.Inputs) *[]savedinput.Action { return &all.Drawn[i].Actions })
 		for n := len(s.Best.Drawn[i].Actions) - 2; n >= 0; n-- { // an action may matter only by the wait before it
 			if wait := s.Best.Drawn[i].Actions[n].After; wait > 0 {
-				s.try(func(all *drawn.Inputs) {
+				s.try(func(all *savedinput.Inputs) {
 					all.Drawn[i].Actions = slices.Delete(all.Drawn[i].Actions, n, n+1)
 					all.Drawn[i].Actions[n].After += wait
 				})
@@ -66,17 +66,17 @@ func (s *Shrinker) Shorten() {
 		}
 		for n, a := range s.Best.Drawn[i].Actions {
 			if a.After > 0 {
-				s.try(func(all *drawn.Inputs) { all.Drawn[i].Actions[n].After = 0 })
+				s.try(func(all *savedinput.Inputs) { all.Drawn[i].Actions[n].After = 0 })
 			}
 		}
 	}
 }
 
 // shorten removes ever smaller parts of a list.
-func shorten[T any](s *Shrinker, list func(*drawn.Inputs) *[]T) {
+func shorten[T any](s *Shrinker, list func(*savedinput.Inputs) *[]T) {
 	for size := len(*list(&s.Best)); size > 0; size /= 2 {
 		for end := len(*list(&s.Best)); end > 0; end -= size {
-			s.try(func(all *drawn.Inputs) { *list(all) = slices.Delete(*list(all), max(0, end-size), end) })
+			s.try(func(all *savedinput.Inputs) { *list(all) = slices.Delete(*list(all), max(0, end-size), end) })
 		}
 	}
 }
@@ -84,15 +84,15 @@ func shorten[T any](s *Shrinker, list func(*drawn.Inputs) *[]T) {
 // A slot is the place of a value among pinned inputs.
 type slot struct {
 	value
-	tapeIn func(*drawn.Inputs) *string
+	tapeIn func(*savedinput.Inputs) *string
 }
 
 func (s *Source) slots() (all []slot) {
 	for i, e := range s.sorted() {
-		all = append(all, slot{e.value, func(in *drawn.Inputs) *string { return &in.Drawn[i].Tape }})
+		all = append(all, slot{e.value, func(in *savedinput.Inputs) *string { return &in.Drawn[i].Tape }})
 		for n, step := range e.steps {
 			for a, arg := range step.args {
-				all = append(all, slot{*arg, func(in *drawn.Inputs) *string { return &in.Drawn[i].Actions[n].Args[a].Tape }})
+				all = append(all, slot{*arg, func(in *savedinput.Inputs) *string { return &in.Drawn[i].Actions[n].Args[a].Tape }})
 			}
 		}
 	}
@@ -103,13 +103,13 @@ func (s *Source) slots() (all []slot) {
 // because several actions may have to name the same thing.
 func (s *Shrinker) Simplify(of *Source) {
 	slots := of.slots()
-	equals := map[drawn.Value][]slot{}
+	equals := map[savedinput.Value][]slot{}
 	for _, at := range slots {
-		same := drawn.Value{Label: at.Label, Text: at.Text}
+		same := savedinput.Value{Label: at.Label, Text: at.Text}
 		equals[same] = append(equals[same], at)
 	}
 	for _, at := range slots {
-		same := drawn.Value{Label: at.Label, Text: at.Text}
+		same := savedinput.Value{Label: at.Label, Text: at.Text}
 		if len(equals[same]) > 1 {
 			s.simplify(equals[same]...)
 		}
@@ -124,7 +124,7 @@ func (s *Shrinker) simplify(together ...slot) {
 	}
 	words, _ := tape.Parse(*together[0].tapeIn(&s.Best)) // Tape.String has written it
 	together[0].decode.Shrink(s.Context, words, func(simpler tape.Tape) bool {
-		return s.try(func(all *drawn.Inputs) {
+		return s.try(func(all *savedinput.Inputs) {
 			for _, at := range together {
 				*at.tapeIn(all) = simpler.String()
 			}

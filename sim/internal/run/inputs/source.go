@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync"
 
-	"driftlock/sim/internal/base/drawn"
 	"driftlock/sim/internal/base/prng"
+	"driftlock/sim/internal/base/savedinput"
 	"driftlock/sim/internal/base/tape"
 	"driftlock/sim/internal/goruntime/callsite"
 	"driftlock/sim/internal/history"
@@ -34,7 +34,7 @@ type Source struct {
 	sc *scenario.Scenario
 
 	mu      sync.Mutex
-	pinned  map[stream][]drawn.Input // what the scenario has
+	pinned  map[stream][]savedinput.Input // what the scenario has
 	counts  map[stream]int
 	entries []*entry
 	steps   map[string]*Step // the action that each goroutine is in, by its ID
@@ -60,14 +60,14 @@ type entry struct {
 
 // A value is one with its generator.
 type value struct {
-	drawn.Value
+	savedinput.Value
 	decode tape.Decoder
 }
 
 // New returns the source of a run.
 func New(sc *scenario.Scenario) *Source {
 	s := &Source{
-		sc: sc, pinned: map[stream][]drawn.Input{}, counts: map[stream]int{}, steps: map[string]*Step{}, actions: map[string]int{},
+		sc: sc, pinned: map[stream][]savedinput.Input{}, counts: map[stream]int{}, steps: map[string]*Step{}, actions: map[string]int{},
 	}
 	for _, in := range sc.Inputs.Drawn {
 		at := stream{in.On, in.Label}
@@ -80,7 +80,7 @@ func New(sc *scenario.Scenario) *Source {
 type origin struct {
 	key      uint64 // of the random words
 	isPinned bool   // the words are those of saved, and zeros after them
-	saved    drawn.Input
+	saved    savedinput.Input
 }
 
 // mostSimplest is how many draws beyond the pinned ones get the simplest value. Code may draw until it gets another.
@@ -128,7 +128,7 @@ func (s *Source) Draw(on, label string, decode tape.Decoder) (_ any, text string
 	text = printed.String()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	*into = value{drawn.Value{Label: label, Text: text, Tape: words.String()}, decode}
+	*into = value{savedinput.Value{Label: label, Text: text, Tape: words.String()}, decode}
 	if was := from.saved; was.Text != "" && !printed.Matches(was.Text) {
 		const change = "the generator of %q has changed, and gives %.200s in place of %.200s " +
 			`(or that value was edited: only its field "tape" counts)`
@@ -185,7 +185,7 @@ func (s *Source) Stale() string {
 
 // Undrawn names a pinned label that its process or action no longer draws at all, or returns "". It may have been renamed,
 // but a fix can also keep the code from getting there.
-func (s *Source) Undrawn(pinned drawn.Inputs) string {
+func (s *Source) Undrawn(pinned savedinput.Inputs) string {
 	if s != nil && len(s.undrawn) > 0 {
 		return slices.Min(s.undrawn)
 	}

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/base/drawn"
+	"driftlock/sim/internal/base/savedinput"
 	"driftlock/sim/internal/goruntime/callsite"
 )
 
@@ -16,7 +16,7 @@ import (
 
 // A Step is one action of a sequence. One without a name is the check of the invariant.
 type Step struct {
-	drawn.Action // with the arguments that the scenario has pinned
+	savedinput.Action // with the arguments that the scenario has pinned
 
 	Process      Process
 	Goroutine    string         // the ID of that which runs it
@@ -131,20 +131,20 @@ func (step *Step) count(label string) (n int) {
 // reserve is Source.reserve for an argument.
 func (step *Step) reserve(label string) (origin, *value) {
 	nth := step.count(label)
-	saved := slices.DeleteFunc(slices.Clone(step.Args), func(v drawn.Value) bool { return v.Label != label })
+	saved := slices.DeleteFunc(slices.Clone(step.Args), func(v savedinput.Value) bool { return v.Label != label })
 	isPinned := step.source.sc.Inputs.Pinned && step.Round == 0
 	from := origin{key: keyOf(step.key, "", label, nth), isPinned: isPinned && nth < len(saved)+mostSimplest}
 	if nth < len(saved) {
-		from.saved = drawn.Input{Label: label, Text: saved[nth].Text, Tape: saved[nth].Tape}
+		from.saved = savedinput.Input{Label: label, Text: saved[nth].Text, Tape: saved[nth].Tape}
 	}
-	arg := &value{Value: drawn.Value{Label: label}}
+	arg := &value{Value: savedinput.Value{Label: label}}
 	step.args = append(step.args, arg)
 	return from, arg
 }
 
 // Drawn returns the action with the arguments that it has drawn in this run.
-func (step *Step) Drawn() drawn.Action {
-	a := drawn.Action{Name: step.Name, After: step.After}
+func (step *Step) Drawn() savedinput.Action {
+	a := savedinput.Action{Name: step.Name, After: step.After}
 	for _, arg := range step.args {
 		a.Args = append(a.Args, arg.Value)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"driftlock/internal/lock/defaults"
 	"driftlock/redlock"
-	"driftlock/sim/internal/run/flawed"
+	"driftlock/sim/internal/run/buggylock"
 	"driftlock/sim/scenario"
 )
 
@@ -78,15 +78,15 @@ func (p *Process) locker(opts []redlock.Option) redlock.Locker {
 }
 
 // flawed returns a lock with the bugs that the scenario names.
-func (p *Process) flawed() *flawed.Lock {
+func (p *Process) flawed() *buggylock.Lock {
 	l := &p.w.Scenario.Lock
-	c := flawed.Config{
-		Flaws: l.Flaws, Nodes: p.w.driver.Transport(p).(flawed.Nodes), Clock: p.Clock(), Rand: p.rand, Believer: p,
+	c := buggylock.Config{
+		Flaws: l.Flaws, Nodes: p.w.driver.Transport(p).(buggylock.Nodes), Clock: p.Clock(), Rand: p.rand, Believer: p,
 		Buffer: time.Duration(l.Buffer), MinValidity: time.Duration(l.MinValidity),
 		NodeTimeout: time.Duration(l.NodeTimeoutFor(l.TTL)), Retry: retryPolicy(l.Retry), Fencing: l.Fencing,
 	}
 	c.Factor, _ = scenario.FactorPPB(l.Factor) // Check has validated it
-	return flawed.New(c)
+	return buggylock.New(c)
 }
 
 func retryPolicy(r scenario.Retry) redlock.RetryPolicy {

@@ -2,7 +2,7 @@ package aim
 
 import (
 	shards "driftlock/internal/job"
-	"driftlock/sim/internal/base/drawn"
+	"driftlock/sim/internal/base/savedinput"
 	"driftlock/sim/internal/coverage/searchplan"
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/outcome"
@@ -159,11 +159,11 @@ func (s *Strategy) HasOwnSize() bool {
 func (s *Strategy) Parts() int { return max(1, len(s.scales.all)) + min(s.agenda.Explored, 1) }
 
 // InputsOfWork returns inputs with which all clients get to the nth kind of work, or the zero Inputs.
-func (s *Strategy) InputsOfWork(nth int) drawn.Inputs {
+func (s *Strategy) InputsOfWork(nth int) savedinput.Inputs {
 	if work := s.draws.work; nth < len(work) {
 		return work[nth].inputs
 	}
-	return drawn.Inputs{}
+	return savedinput.Inputs{}
 }
 
 // See notes the new work of a run in the search plan. So work that only a fault or a random scenario brings to light is not
@@ -183,6 +183,6 @@ func (s *Strategy) Marks(stack uint64, pattern string) bool {
 }
 
 // InputsOfPattern returns inputs with which all clients get to the work of a name pattern, for which IsFirstName must hold.
-func (s *Strategy) InputsOfPattern(pattern string) drawn.Inputs {
+func (s *Strategy) InputsOfPattern(pattern string) savedinput.Inputs {
 	return s.work.firstOf(pattern).inputs
 }

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/base/drawn"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/base/savedinput"
 	"driftlock/sim/internal/coverage/searchplan"
 	"driftlock/sim/internal/history/event"
 	"driftlock/sim/internal/outcome"
@@ -37,8 +37,8 @@ type disruptionPlanner struct {
 
 	base scenario.Scenario // with the longest TTL, and with pinned inputs; it has no clients until a run is seen
 
-	actions map[int][]string         // the names of the actions of each sequence, by its number in base.Inputs.Drawn
-	args    map[string][]drawn.Value // by label: the values of the first action that has drawn it
+	actions map[int][]string              // the names of the actions of each sequence, by its number in base.Inputs.Drawn
+	args    map[string][]savedinput.Value // by label: the values of the first action that has drawn it
 
 	staleFor clock.Duration // the longest that a variable of the model may be stale
 
@@ -91,9 +91,9 @@ func (d *disruptionPlanner) setBase(r *outcome.Outcome) {
 // another action may have another generator for the label.
 func (d *disruptionPlanner) noteArgs(r *outcome.Outcome) {
 	for _, step := range r.Notes.Inputs.Finished() {
-		own := map[string][]drawn.Value{}
+		own := map[string][]savedinput.Value{}
 		for _, arg := range step.Drawn().Args {
-			own[arg.Label] = append(own[arg.Label], drawn.Value{Label: arg.Label, Tape: arg.Tape})
+			own[arg.Label] = append(own[arg.Label], savedinput.Value{Label: arg.Label, Tape: arg.Tape})
 		}
 		maps.Copy(own, d.args)
 		d.args = own
@@ -226,8 +226,8 @@ func (d *disruptionPlanner) variants() int {
 }
 
 // inputs returns the pinned inputs for the rounds of the nth variant of a disruption.
-func (d *disruptionPlanner) inputs(rounds []clock.Duration, nth int) drawn.Inputs {
-	var args []drawn.Value // an action draws only those with its own labels
+func (d *disruptionPlanner) inputs(rounds []clock.Duration, nth int) savedinput.Inputs {
+	var args []savedinput.Value // an action draws only those with its own labels
 	for _, label := range slices.Sorted(maps.Keys(d.args)) {
 		args = append(args, d.args[label]...)
 	}
@@ -238,7 +238,7 @@ func (d *disruptionPlanner) inputs(rounds []clock.Duration, nth int) drawn.Input
 		sequence.Actions = nil
 		for _, at := range rounds {
 			for _, name := range slices.Concat(names[first:], names[:first]) {
-				sequence.Actions = append(sequence.Actions, drawn.Action{Name: name, Args: args, At: at})
+				sequence.Actions = append(sequence.Actions, savedinput.Action{Name: name, Args: args, At: at})
 			}
 		}
 	}

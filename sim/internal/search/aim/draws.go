@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/sim/internal/base/drawn"
+	"driftlock/sim/internal/base/savedinput"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/inputs"
@@ -37,7 +37,7 @@ type drawIndex struct {
 
 // workInputs are inputs with which each client gets to a kind of work.
 type workInputs struct {
-	inputs drawn.Inputs
+	inputs savedinput.Inputs
 	ttls   []time.Duration // that the run has used
 
 	isFoundByEachShard bool // every shard makes the run that has found these inputs
@@ -71,9 +71,9 @@ func (x *drawIndex) withKnownKey(r *outcome.Outcome, id target.CallID) target.Ca
 }
 
 // inputsThatReach returns inputs with which each client gets to some work, because those of another seed may lead to none.
-func (x *drawIndex) inputsThatReach(r *outcome.Outcome, w target.Mark) drawn.Inputs {
+func (x *drawIndex) inputsThatReach(r *outcome.Outcome, w target.Mark) savedinput.Inputs {
 	if r.Notes.Inputs == nil && !x.isExploring {
-		return drawn.Inputs{}
+		return savedinput.Inputs{}
 	}
 	in := r.Scenario.Inputs
 	in.Seed = cmp.Or(in.Seed, r.Scenario.Seed)
@@ -84,7 +84,7 @@ func (x *drawIndex) inputsThatReach(r *outcome.Outcome, w target.Mark) drawn.Inp
 }
 
 // noteInputs remembers the inputs with which a run has reached a new kind of work.
-func (x *drawIndex) noteInputs(r *outcome.Outcome, in drawn.Inputs) {
+func (x *drawIndex) noteInputs(r *outcome.Outcome, in savedinput.Inputs) {
 	if r.Notes.Inputs != nil || x.isExploring {
 		x.work = append(x.work, workInputs{in, slices.Clone(r.Verdict.TTLs), x.agenda.dealer.isDealing})
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/base/drawn"
+	"driftlock/sim/internal/base/savedinput"
 	"driftlock/sim/internal/coverage/searchplan"
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/outcome"
@@ -188,7 +188,7 @@ type marginTestbed struct {
 	Lab
 	planner *marginPlanner
 	clocks  func(holder string) space.Clocks
-	inputs  drawn.Inputs // that lead to the work
+	inputs  savedinput.Inputs // that lead to the work
 }
 
 func (r marginTestbed) FaultFree(clients int64, holder int) scenario.Scenario {

@@ -3,10 +3,10 @@ package aim
 import (
 	"driftlock/sim/internal/coverage/searchplan"
 	"driftlock/sim/internal/generate/space"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/search/peerlease"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -27,7 +27,7 @@ type peerPlanner struct {
 // planPeerLeases plans one measurement for each lease in a fault-free run that voters grant with Process.Promises. Package
 // peerlease makes the measurement. Brief leases are left to package margin.
 func (pp *peerPlanner) planPeerLeases(run *outcome.Outcome) {
-	for _, lease := range verdict.PromisedLeases(&run.Verdict) {
+	for _, lease := range invariants.PromisedLeases(&run.Verdict) {
 		name := target.NamePattern(lease.Key) // "shard-1" and "shard-2" need only one measurement
 		if peerlease.IsBrief(run, lease) || pp.promised[name] {
 			continue

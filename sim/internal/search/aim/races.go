@@ -9,11 +9,11 @@ import (
 	shards "driftlock/internal/job"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/coverage/searchplan"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/notes"
 	"driftlock/sim/internal/search/race"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 )
@@ -153,7 +153,7 @@ func (t racingTarget) loseData(sc scenario.Scenario, lasts clock.Duration) *outc
 	const roundTrips = 16 // for the rest of the handler
 	at := t.call.SentAt() + 2*roundTrips*target.Latency(&sc) + 1
 	sc, ok := t.WithFaults(sc, scenario.Fault{Kind: fault.Crash, On: sc.Nodes[t.server].Name, At: at, For: lasts})
-	if !ok || len(verdict.Assumptions(&sc)) > 0 {
+	if !ok || len(invariants.Assumptions(&sc)) > 0 {
 		return nil
 	}
 	if r := t.lab.Try(sc); r != nil && r.Notes.Inputs != nil {

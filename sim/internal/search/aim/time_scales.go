@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/base/drawn"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/base/savedinput"
 	"driftlock/sim/internal/coverage/searchplan"
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/history"
@@ -21,10 +21,10 @@ import (
 
 // A timeScale is the search for one TTL. It has its own calls and its own cap, so no other TTL takes anything from it.
 type timeScale struct {
-	round   int            // its number among the scales
-	nth     int            // the number of its TTL among those of the Lab
-	ttl     clock.Duration // to which the lengths of its faults are in proportion
-	inputs  drawn.Inputs   // of its fault-free runs
+	round   int               // its number among the scales
+	nth     int               // the number of its TTL among those of the Lab
+	ttl     clock.Duration    // to which the lengths of its faults are in proportion
+	inputs  savedinput.Inputs // of its fault-free runs
 	calls   callIndex
 	entries int // about calls, which the cap has let in
 	outages int // that are planned

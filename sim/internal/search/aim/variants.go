@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/base/drawn"
+	"driftlock/sim/internal/base/savedinput"
 	"driftlock/sim/internal/coverage/searchplan"
 	"driftlock/sim/internal/history/event"
 	"driftlock/sim/internal/outcome"
@@ -39,9 +39,9 @@ const (
 type workVariant struct {
 	target.WorkKind
 	difference
-	first  *workVariant // the variant with the first name of its pattern, which may be itself
-	holder int          // a client, or margin.AnyHolder
-	inputs drawn.Inputs // with which each client gets to the work
+	first  *workVariant      // the variant with the first name of its pattern, which may be itself
+	holder int               // a client, or margin.AnyHolder
+	inputs savedinput.Inputs // with which each client gets to the work
 	ttl    clock.Duration
 
 	isByUser   bool // only users do the work in the run that has shown it
@@ -52,7 +52,7 @@ type workVariant struct {
 	// Only a first variant has these.
 	piece  *piece
 	roles  []role
-	values map[drawn.Value]bool // that runs have drawn on their way to the work
+	values map[savedinput.Value]bool // that runs have drawn on their way to the work
 }
 
 // A piece is the work that one call stack marks.
@@ -107,7 +107,7 @@ func (wi *workIndex) seeNewName(r *outcome.Outcome, w target.Mark) {
 		wi.pieces[w.Stack] = new(piece)
 	}
 	v := &workVariant{WorkKind: target.WorkKind{Work: w.Work, Stack: w.Stack}, holder: margin.AnyHolder, ttl: r.TTLBefore(w)}
-	v.first, v.piece, v.values = v, wi.pieces[w.Stack], map[drawn.Value]bool{}
+	v.first, v.piece, v.values = v, wi.pieces[w.Stack], map[savedinput.Value]bool{}
 	hasPattern := func(other *workVariant) bool { return other.Pattern() == w.Pattern() }
 	v.isOptional = slices.ContainsFunc(wi.firsts, hasPattern) || wi.mayHaveDrawnName(r, w)
 	isByOther := func(other target.Mark) bool { return v.Has(other) && !r.Scenario.Clients[other.Client].User }
@@ -165,7 +165,7 @@ func (wi *workIndex) seeInputs(r *outcome.Outcome) {
 }
 
 // noteValues reports whether any of the values is new.
-func (first *workVariant) noteValues(values []drawn.Value) (hasNew bool) {
+func (first *workVariant) noteValues(values []savedinput.Value) (hasNew bool) {
 	for _, value := range values {
 		hasNew = hasNew || !first.values[value]
 		first.values[value] = true

@@ -3,7 +3,7 @@ package aim
 import (
 	"slices"
 
-	"driftlock/sim/internal/base/drawn"
+	"driftlock/sim/internal/base/savedinput"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/outcome/target"
 )
@@ -74,13 +74,13 @@ func (wi *workIndex) firstOf(pattern string) *workVariant {
 
 // firstValues returns the first value of each label, without its tape. It leaves out those of the worker's rivals, which
 // repeat the worker's draws in a measurement.
-func firstValues(r *outcome.Outcome, w target.Mark) (values []drawn.Value) {
+func firstValues(r *outcome.Outcome, w target.Mark) (values []savedinput.Value) {
 	if r.Notes.Inputs == nil {
 		return nil
 	}
 	add := func(label, text string) {
-		if label != "" && !slices.ContainsFunc(values, func(v drawn.Value) bool { return v.Label == label }) {
-			values = append(values, drawn.Value{Label: label, Text: text})
+		if label != "" && !slices.ContainsFunc(values, func(v savedinput.Value) bool { return v.Label == label }) {
+			values = append(values, savedinput.Value{Label: label, Text: text})
 		}
 	}
 	others := target.Rivals(&r.Scenario, int(w.Client))

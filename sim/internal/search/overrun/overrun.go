@@ -13,10 +13,10 @@ import (
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -70,11 +70,11 @@ func Find(o *outcome.Outcome) (found []Overrun) {
 }
 
 // ExpiredKey returns a key that has expired before a violation, while its holder was still at the work that is violated.
-func ExpiredKey(o *outcome.Outcome, v *verdict.Violation) (key string, ok bool) {
+func ExpiredKey(o *outcome.Outcome, v *invariants.Violation) (key string, ok bool) {
 	work, tenures, changes, at := spansByClient(o), tenuresOf(o), changesOf(o), clock.Duration(v.At)
 	for i, t := range tenures {
 		late, isLate := t.lastLateWork(work[t.client], tenures[i+1:])
-		if !isLate || t.ends != verdict.Expired {
+		if !isLate || t.ends != invariants.Expired {
 			continue
 		}
 		isAboutWork := v.Key == late.name || v.Key == t.key
@@ -140,7 +140,7 @@ func (t tenure) lastLateWork(work []span, later []tenure) (late span, ok bool) {
 	for _, s := range work[first:] {
 		if s.from < t.to {
 			wasProtected[s.name] = true
-		} else if t.ends == verdict.Freed || s.from >= takesSame {
+		} else if t.ends == invariants.Freed || s.from >= takesSame {
 			break
 		}
 		restsOnKey := wasProtected[s.name] || s.from < takesAny

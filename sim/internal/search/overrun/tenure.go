@@ -6,9 +6,9 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/base/lockop"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/outcome/target"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -22,7 +22,7 @@ type claim struct {
 type tenure struct {
 	claim
 	from, to clock.Duration
-	ends     verdict.LifetimeEnd
+	ends     invariants.LifetimeEnd
 }
 
 // A change is the moment at which one server gets or loses a client's key.
@@ -30,7 +30,7 @@ type change struct {
 	claim
 	at   clock.Duration
 	by   int // 1 or -1
-	ends verdict.LifetimeEnd
+	ends invariants.LifetimeEnd
 }
 
 // tenuresOf returns the tenures of a run, in the order in which they begin.

@@ -15,8 +15,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim/internal/generate/space"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -33,7 +33,7 @@ type Gap struct {
 
 // WorstGap repeats a failed run with the worst clocks of the space. Last is the promise that the lease has outlasted. The
 // result is zero if the space has no such run, or if the holder doesn't get its lease in that run.
-func WorstGap(sp space.Space, failed *outcome.Outcome, lease *verdict.Lease, last *verdict.Promise, try outcome.Try) Gap {
+func WorstGap(sp space.Space, failed *outcome.Outcome, lease *invariants.Lease, last *invariants.Promise, try outcome.Try) Gap {
 	run := *failed
 	run.Scenario.Lock = space.WorstLock(sp, run.Scenario.Lock)
 	outlasted := promise{
@@ -98,8 +98,8 @@ func (p promise) otherLengthIn(run *outcome.Outcome) clock.Duration {
 	if run.History == nil {
 		return 0
 	}
-	for key, length := range verdict.PromiseLengths(run.History) {
-		if key == p.key && max(length-p.length, p.length-length) > verdict.SameLength {
+	for key, length := range invariants.PromiseLengths(run.History) {
+		if key == p.key && max(length-p.length, p.length-length) > invariants.SameLength {
 			return length
 		}
 	}

@@ -7,9 +7,9 @@ import (
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/coverage/searchplan"
 	"driftlock/sim/internal/generate/space"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/outcome/target"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -171,7 +171,7 @@ func (m *measurement) worksAfterPause(grant promise) bool {
 	// Between these two instants the promise has expired, and the partition keeps the holder from getting another.
 	expires := grant.at - 1 + grant.length
 	heals := grant.at + 2*grant.length
-	for _, lease := range verdict.PromisedLeases(&run.Verdict) {
+	for _, lease := range invariants.PromisedLeases(&run.Verdict) {
 		begins := clock.Duration(lease.Granted)
 		isUnbacked := expires <= begins && begins < heals
 		if isUnbacked && grant.isAbout(lease) && !IsBrief(run, lease) {

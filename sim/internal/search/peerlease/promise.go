@@ -7,10 +7,10 @@ import (
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -29,8 +29,8 @@ type promise struct {
 // promisesIn returns the promises on which some lease of the run depends, in the order of time. It leaves out those of the
 // recovery period, in which no fault may begin.
 func promisesIn(run *outcome.Outcome) []promise {
-	leases := map[string][]verdict.Lease{} // by key
-	for _, lease := range verdict.PromisedLeases(&run.Verdict) {
+	leases := map[string][]invariants.Lease{} // by key
+	for _, lease := range invariants.PromisedLeases(&run.Verdict) {
 		leases[lease.Key] = append(leases[lease.Key], lease)
 	}
 	if len(leases) == 0 {
@@ -79,12 +79,12 @@ func promiseOf(run *outcome.Outcome, e *history.Event) (promise, bool) {
 func (p promise) holderName() string { return p.run.Scenario.Clients[p.holder].Name }
 
 // isAbout reports whether a lease has the promise's key and holder.
-func (p promise) isAbout(lease verdict.Lease) bool {
+func (p promise) isAbout(lease invariants.Lease) bool {
 	return lease.Key == p.key && lease.Client == p.holderName()
 }
 
 // backs reports whether the holder had the lease at some time during the promise.
-func (p promise) backs(lease verdict.Lease) bool {
+func (p promise) backs(lease invariants.Lease) bool {
 	overlaps := lease.Granted < int64(p.at+p.length) && int64(p.at) <= lease.TrustEnds
 	return p.isAbout(lease) && overlaps
 }
@@ -164,7 +164,7 @@ func (p promise) tightestEnd(run *outcome.Outcome) (tightest leaseEnd, found boo
 	if run == nil {
 		return leaseEnd{}, false
 	}
-	for _, lease := range verdict.PromisedLeases(&run.Verdict) {
+	for _, lease := range invariants.PromisedLeases(&run.Verdict) {
 		if !p.backs(lease) || lease.ExclusionEnds == scenario.Never {
 			continue
 		}
@@ -181,9 +181,9 @@ func (p promise) tightestEnd(run *outcome.Outcome) (tightest leaseEnd, found boo
 
 // IsBrief reports whether a lease is a critical section that ended by itself within half of the TTL. Such a section doesn't
 // show when its holder would have stopped, so this package can't measure it.
-func IsBrief(run *outcome.Outcome, lease verdict.Lease) bool {
+func IsBrief(run *outcome.Outcome, lease invariants.Lease) bool {
 	return !hasDeadline(lease) && lease.TrustEnds-lease.Granted <= int64(run.Scenario.Lock.TTL/2)
 }
 
 // hasDeadline reports whether the holder has said when it will stop, as Process.Holds does.
-func hasDeadline(lease verdict.Lease) bool { return !arith.IsEndless(lease.Deadline) }
+func hasDeadline(lease invariants.Lease) bool { return !arith.IsEndless(lease.Deadline) }

@@ -7,10 +7,10 @@ import (
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
@@ -29,7 +29,7 @@ const (
 
 // Terms returns the leases of a run whose holders have sent requests to their peers. It leaves out those of the recovery
 // period, in which no fault may begin.
-func Terms(run *outcome.Outcome) []verdict.Lease {
+func Terms(run *outcome.Outcome) []invariants.Lease {
 	if !rules.IsService(&run.Scenario) {
 		return nil
 	}
@@ -39,7 +39,7 @@ func Terms(run *outcome.Outcome) []verdict.Lease {
 			asksPeers[run.Scenario.Clients[call.Client].Name] = true
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(run.Verdict.Leases), func(term verdict.Lease) bool {
+	return slices.DeleteFunc(slices.Clone(run.Verdict.Leases), func(term invariants.Lease) bool {
 		return !asksPeers[term.Client] || term.Granted >= rules.RecoveryFrom(&run.Scenario)
 	})
 }
@@ -49,7 +49,7 @@ func isToPeer(h *history.History, call *history.Call) bool {
 }
 
 // Splits returns the scenarios that repeat a passing run until a term has begun, and then part its holder from some peers.
-func Splits(sp space.Space, passed *outcome.Outcome, term verdict.Lease) (splits []scenario.Scenario) {
+func Splits(sp space.Space, passed *outcome.Outcome, term invariants.Lease) (splits []scenario.Scenario) {
 	// Later faults of the original run would only hide the effect.
 	at, sc := clock.Duration(term.Granted+1), passed.Scenario.Clone()
 	sc.Faults = slices.DeleteFunc(sc.Faults, func(f scenario.Fault) bool { return f.At >= at })

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/base/drawn"
+	"driftlock/sim/internal/base/savedinput"
+	"driftlock/sim/internal/invariants/staleness"
 	"driftlock/sim/internal/run/notes"
-	"driftlock/sim/internal/verdict/staleness"
 )
 
 // This file ends a script with a look at what the race has left.
@@ -94,7 +94,7 @@ func (s *Scripter) addAction(sp *script, by *step, name string) {
 	if s.below(4) == 0 {
 		slices.Reverse(used)
 	}
-	a := drawn.Action{Name: name, Args: slices.Clone(sample.Args)}
+	a := savedinput.Action{Name: name, Args: slices.Clone(sample.Args)}
 	for i, arg := range a.Args {
 		a.Args[i] = reused(arg, used, samples)
 	}
@@ -103,12 +103,12 @@ func (s *Scripter) addAction(sp *script, by *step, name string) {
 
 // reused returns a value for an argument that equals one of those that were used, or else the argument as it is. A value is a
 // tape for the action's own generator, so it is always one that could have been drawn.
-func reused(arg drawn.Value, used []drawn.Value, samples []*step) drawn.Value {
-	if i := slices.IndexFunc(used, func(v drawn.Value) bool { return v.Label == arg.Label }); i >= 0 {
+func reused(arg savedinput.Value, used []savedinput.Value, samples []*step) savedinput.Value {
+	if i := slices.IndexFunc(used, func(v savedinput.Value) bool { return v.Label == arg.Label }); i >= 0 {
 		return cmp.Or(drawnAs(arg.Label, used[i].Text, samples), used[i])
 	}
 	for _, v := range used {
-		if same := drawnAs(arg.Label, v.Text, samples); same != (drawn.Value{}) {
+		if same := drawnAs(arg.Label, v.Text, samples); same != (savedinput.Value{}) {
 			return same
 		}
 	}
@@ -116,11 +116,11 @@ func reused(arg drawn.Value, used []drawn.Value, samples []*step) drawn.Value {
 }
 
 // drawnAs returns an argument with a label that some sample has drawn with that text, or the zero Value.
-func drawnAs(label, text string, samples []*step) drawn.Value {
+func drawnAs(label, text string, samples []*step) savedinput.Value {
 	for _, sample := range samples {
-		if i := slices.IndexFunc(sample.Args, func(v drawn.Value) bool { return v.Label == label && v.Text == text }); i >= 0 {
+		if i := slices.IndexFunc(sample.Args, func(v savedinput.Value) bool { return v.Label == label && v.Text == text }); i >= 0 {
 			return sample.Args[i]
 		}
 	}
-	return drawn.Value{}
+	return savedinput.Value{}
 }

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/base/drawn"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/base/savedinput"
 	"driftlock/sim/internal/outcome"
 )
 
@@ -18,7 +18,7 @@ const gap = clock.Duration(5 * time.Millisecond)
 // A script is an example whose run is cut off at its call, and goes on otherwise.
 type script struct {
 	example
-	inputs drawn.Inputs
+	inputs savedinput.Inputs
 	now    clock.Duration // when the next action is due
 	cast   []*step        // the last one of each process, or else its first
 	ttl    clock.Duration // that it waits out
@@ -48,9 +48,9 @@ func cut(ex example, ttl clock.Duration) *script {
 }
 
 // add lets the process of a step do an action, and leaves time for that.
-func (sp *script) add(by *step, a drawn.Action, lasts clock.Duration) {
+func (sp *script) add(by *step, a savedinput.Action, lasts clock.Duration) {
 	in := &sp.inputs.Drawn[by.sequence]
-	in.Actions = append(in.Actions, drawn.Action{Name: a.Name, Args: a.Args, At: sp.now})
+	in.Actions = append(in.Actions, savedinput.Action{Name: a.Name, Args: a.Args, At: sp.now})
 	sp.now += lasts + min(lasts, 20*gap) + gap
 }
 

@@ -8,7 +8,7 @@ import (
 	"unicode"
 
 	"driftlock/clock"
-	"driftlock/sim/internal/base/drawn"
+	"driftlock/sim/internal/base/savedinput"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
 	"driftlock/sim/internal/outcome"
@@ -46,7 +46,7 @@ func (t *trace) dropCalls() {
 
 // A step is an action that the run has done.
 type step struct {
-	drawn.Action
+	savedinput.Action
 	process  string
 	sequence int      // its number among the scenario's inputs
 	names    []string // of the actions that its process has

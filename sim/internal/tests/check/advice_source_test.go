@@ -21,7 +21,7 @@ import (
 var adviceSources = []string{
 	"../../coverage/next_steps.go", "../../coverage/margin_advice.go", "../../coverage/time_scale.go", "../../coverage/timers.go",
 	"../../coverage/untimed_ttl.go",
-	"../../diagnosis/*.go", "../../report/sharing.go", "../../explain/*.go",
+	"../../advise/*.go", "../../report/sharing.go", "../../findcause/*.go",
 	"../../driver/bubble/addresses.go", // Next quotes the error of a dial
 }
 

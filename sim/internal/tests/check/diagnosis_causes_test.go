@@ -9,10 +9,10 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/findcause"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
@@ -23,7 +23,7 @@ func TestCauses(t *testing.T) {
 	testkit.Thorough(t)
 	testkit.Slow(t)
 	t.Parallel()
-	for _, pattern := range []string{"../../explain/testdata/*.json", "../../generate/catalog/*.json"} {
+	for _, pattern := range []string{"../../findcause/testdata/*.json", "../../generate/catalog/*.json"} {
 		files, err := filepath.Glob(pattern)
 		if err != nil || len(files) < 10 {
 			t.Fatalf("%s: %d files, %v", pattern, len(files), err)
@@ -35,7 +35,7 @@ func TestCauses(t *testing.T) {
 				if how := v.Mismatch(sc.Expect); len(how) > 0 {
 					t.Fatal(strings.Join(how, "; "))
 				}
-				if why := explain.Why(sc, v); why != nil && !slices.Equal(why.Causes, sc.Expect.Causes) {
+				if why := findcause.Why(sc, v); why != nil && !slices.Equal(why.Causes, sc.Expect.Causes) {
 					t.Errorf("causes\n%q, want\n%q", why.Causes, sc.Expect.Causes)
 				}
 			})
@@ -43,7 +43,7 @@ func TestCauses(t *testing.T) {
 	}
 }
 
-func testFile(t *testing.T, file string) (scenario.Scenario, verdict.Verdict) {
+func testFile(t *testing.T, file string) (scenario.Scenario, invariants.Verdict) {
 	t.Helper()
 	sc, err := scenario.Load(file)
 	if err != nil {
@@ -71,8 +71,8 @@ func TestPrevention(t *testing.T) {
 		"fence-from-wrong-clock":                      nil, // the lock has a bug
 		"../../generate/catalog/scheduled-job-locked": {"redlock.OncePerTick, whose lock outlives the job"},
 	} {
-		sc, v := testFile(t, "../../explain/testdata/"+name+".json")
-		if got := explain.Why(sc, v).Prevention; !slices.Equal(got, want) {
+		sc, v := testFile(t, "../../findcause/testdata/"+name+".json")
+		if got := findcause.Why(sc, v).Prevention; !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}
@@ -95,7 +95,7 @@ func TestTheBugIsInTheCode(t *testing.T) {
 	if err != nil || v.OK() {
 		t.Fatal(v.OK(), err)
 	}
-	lines := explain.Why(sc, v, work).Rows()
+	lines := findcause.Why(sc, v, work).Rows()
 	if len(lines) != 1 || !strings.Contains(lines[0].Texts[0], "the bug is in the clients' code") {
 		t.Error(lines)
 	}
@@ -122,9 +122,9 @@ func TestLaterFaultsAreNoCause(t *testing.T) {
 			sc.Network.Rules = []network.Rule{{From: "c1", Nth: 3, Late: 9e9}}
 		},
 	} {
-		sc, _ := testFile(t, "../../explain/testdata/five-crashes.json")
+		sc, _ := testFile(t, "../../findcause/testdata/five-crashes.json")
 		edit(&sc)
-		causes := explain.Why(sc, verdictOf(t, sc)).Causes
+		causes := findcause.Why(sc, verdictOf(t, sc)).Causes
 		slices.Sort(causes)
 		names := func(cause, server string) bool {
 			return strings.HasPrefix(cause, server+" ") && !strings.Contains(cause, ", or ")

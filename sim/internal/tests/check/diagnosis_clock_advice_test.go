@@ -10,13 +10,13 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/driver/runner"
-	"driftlock/sim/internal/explain"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/findcause"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/scenario"
 )
 
 // explainHolder lets one client hold a lock until its deadline. It returns nil if that violates nothing.
-func explainHolder(t *testing.T, f scenario.Fault, options func(*sim.Process) []redlock.Option) *explain.Explanation {
+func explainHolder(t *testing.T, f scenario.Fault, options func(*sim.Process) []redlock.Option) *findcause.Explanation {
 	t.Helper()
 	sc := scenario.Plain(1, 1)
 	sc.Faults = []scenario.Fault{f}
@@ -29,7 +29,7 @@ func explainHolder(t *testing.T, f scenario.Fault, options func(*sim.Process) []
 	if err != nil {
 		t.Fatal(err)
 	}
-	return explain.Why(sc, verdict.Check(h), holds)
+	return findcause.Why(sc, invariants.Check(h), holds)
 }
 
 func noOptions(*sim.Process) []redlock.Option { return nil }

@@ -11,7 +11,7 @@ import (
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/world"
@@ -39,7 +39,7 @@ func advisedFactor(t *testing.T, sc scenario.Scenario) (factor, text string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text = strings.Join(explain.Why(sc, verdictOf(t, sc)).Prevention, "\n")
+	text = strings.Join(findcause.Why(sc, verdictOf(t, sc)).Prevention, "\n")
 	match := factorPattern.FindStringSubmatch(text)
 	if match == nil {
 		t.Fatalf("no factor in %q for\n%s", text, sc.AppendJSON(nil))
@@ -101,7 +101,7 @@ func TestCodeWithItsOwnFactorGetsAdvice(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	why := explain.Why(sc, v, work)
+	why := findcause.Why(sc, v, work)
 	if len(why.Prevention) > 0 || !strings.HasPrefix(strings.Join(why.Advice, ""), "a drift factor of 0.1 ") {
 		t.Errorf("%+v, want a factor that is not said to be tried", why)
 	}

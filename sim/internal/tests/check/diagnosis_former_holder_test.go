@@ -9,8 +9,8 @@ import (
 	"driftlock/clock"
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/diagnosis"
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/network"
@@ -107,7 +107,7 @@ func TestFencingIsNotAdvisedAfterACrash(t *testing.T) {
 	j := newJudge(t, worksEach(50*time.Millisecond))
 	noTime, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, why := diagnosis.New(j).ShrinkWithin(noTime, space.Space{}, j.Try(sc, judge.How{Inspect: true}))
+	_, why := advise.New(j).ShrinkWithin(noTime, space.Space{}, j.Try(sc, judge.How{Inspect: true}))
 	says(t, strings.Join(why.Advice, "; "), "no time to finish shrinking", "!fence")
 
 	sc.Faults = []scenario.Fault{{Kind: fault.Crash, On: "c1", At: second}}

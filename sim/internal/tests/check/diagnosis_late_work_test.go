@@ -6,12 +6,12 @@ import (
 
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
-	"driftlock/sim/internal/diagnosis"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/advise"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/internal/generate/space"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 )
 
@@ -27,10 +27,10 @@ func TestLateWorkShrinks(t *testing.T) {
 	sc.Clients[1].Start = second / 2
 	j := newJudge(t, laptopLease{section: 500 * time.Millisecond}.run)
 	found := j.Try(sc, judge.How{})
-	if found.Violation == nil || !verdict.Check(found.History).OK() {
+	if found.Violation == nil || !invariants.Check(found.History).OK() {
 		t.Fatal("the judge must find a violation that the verdict lacks")
 	}
-	d := diagnosis.New(j).Confirm(found).Diagnose(func(d diagnosis.Diagnoser, o *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
+	d := advise.New(j).Confirm(found).Diagnose(func(d advise.Diagnoser, o *outcome.Outcome) (sim.Scenario, *findcause.Explanation) {
 		return d.ShrinkWithin(t.Context(), space.Space{}, o)
 	})
 	if len(d.Scenario.Faults) != 1 || len(d.Why.Causes) != 1 {

@@ -6,7 +6,7 @@ import (
 
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
-	"driftlock/sim/internal/diagnosis"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/report"
 	"driftlock/sim/network"
@@ -33,7 +33,7 @@ func TestEarlierEndIsAdvisedOnlyIfARivalGotTheLock(t *testing.T) {
 	reportOn := func(sc scenario.Scenario) result {
 		s := newSearch(t, sim.Service(), failsOpen)
 		o := s.Judge().Try(sc, judge.How{Inspect: true})
-		return result{failed: o.Failed(), text: report.Of(o, "here", diagnosis.OfSearch(s).Explain(o))}
+		return result{failed: o.Failed(), text: report.Of(o, "here", advise.OfSearch(s).Explain(o))}
 	}
 	sc := service()
 	sc.Clients[1].Start = 7 * second // an overlap early in the lease gets no such advice anyway

@@ -6,8 +6,8 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/diagnosis"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/report"
 	"driftlock/sim/scenario"
@@ -19,7 +19,7 @@ func explained(t *testing.T, sc sim.Scenario, w sim.Workload) result {
 	t.Helper()
 	j := newJudge(t, w)
 	o := j.Try(sc, judge.How{Inspect: true})
-	return result{failed: o.Failed(), text: report.Of(o, "here", diagnosis.New(j).Explain(o))}
+	return result{failed: o.Failed(), text: report.Of(o, "here", advise.New(j).Explain(o))}
 }
 
 // The flush makes up for the pause. So the scenario passes without the flush, but the failure does not need it.

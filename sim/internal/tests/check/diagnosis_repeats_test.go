@@ -6,7 +6,7 @@ import (
 
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
-	"driftlock/sim/internal/diagnosis"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/search"
@@ -31,7 +31,7 @@ func TestSearchForCalmRunEndsOnlyIfRunsRepeat(t *testing.T) {
 			}
 		}))
 		o := j.Try(service(), judge.How{})
-		alike := diagnosis.New(j).FirstAlike(t.Context(), o, judge.Aimed, func(yield func(scenario.Scenario) bool) {
+		alike := advise.New(j).FirstAlike(t.Context(), o, judge.Aimed, func(yield func(scenario.Scenario) bool) {
 			for sc := service(); ; sc.Seed++ {
 				if runs++; !yield(sc) {
 					return

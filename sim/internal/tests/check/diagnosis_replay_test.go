@@ -15,9 +15,9 @@ import (
 
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/coverage"
-	"driftlock/sim/internal/diagnosis"
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/goruntime/debugger"
 	"driftlock/sim/internal/judge"
@@ -121,10 +121,10 @@ func TestShrinkingNamesTheLateCall(t *testing.T) {
 
 	rerun := s.Judge().Try(d.Scenario, judge.How{Inspect: true})
 	result{failed: rerun.Failed(), text: report.Of(rerun, "here", report.SavedCause(rerun))}.fails(t, cause)
-	if why := diagnosis.OfSearch(s).WhyNotReplayed(d.Outcome, file); why != "" {
+	if why := advise.OfSearch(s).WhyNotReplayed(d.Outcome, file); why != "" {
 		t.Error(why)
 	}
-	if other := lateSet("other"); diagnosis.OfSearch(s).WhyNotReplayed(d.Outcome, other.AppendJSON(nil)) == "" {
+	if other := lateSet("other"); advise.OfSearch(s).WhyNotReplayed(d.Outcome, other.AppendJSON(nil)) == "" {
 		t.Error("a file that passes counts as a replay")
 	}
 }

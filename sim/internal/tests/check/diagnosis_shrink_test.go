@@ -10,9 +10,9 @@ import (
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/diagnosis"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
@@ -45,7 +45,7 @@ func TestShrinkingUnderAcceptKeepsABug(t *testing.T) {
 			continue
 		}
 		shrunk++
-		small, _ := diagnosis.New(j).ShrinkWithin(t.Context(), space.Schedules(), o)
+		small, _ := advise.New(j).ShrinkWithin(t.Context(), space.Schedules(), o)
 		if len(j.Try(small, judge.How{}).Blamed.Bugs()) == 0 {
 			t.Errorf("seed %d shrinks to a scenario that excuses the bug", seed)
 		}
@@ -83,7 +83,7 @@ func TestLaterFaultIsNoCauseWithoutTime(t *testing.T) {
 	}))
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	if why := diagnosis.New(j).ExplainWithin(over, j.Try(sc, judge.How{Inspect: true})); strings.Contains(why.Cause(), "c2") {
+	if why := advise.New(j).ExplainWithin(over, j.Try(sc, judge.How{Inspect: true})); strings.Contains(why.Cause(), "c2") {
 		t.Errorf("the cause is %s", why.Cause())
 	}
 }
@@ -101,10 +101,10 @@ func TestSearchForCalmRunGoesOnAfterAnUnusedTTL(t *testing.T) {
 	o := j.Try(paused, judge.How{})
 	candidates := slices.Values([]scenario.Scenario{calm})
 
-	if alike := diagnosis.New(j).FirstAlike(t.Context(), o, judge.Aimed, candidates); alike.Found == nil {
+	if alike := advise.New(j).FirstAlike(t.Context(), o, judge.Aimed, candidates); alike.Found == nil {
 		t.Errorf("a search finds no calm run: %+v", alike)
 	}
-	if alike := diagnosis.New(j).FirstAlike(t.Context(), o, judge.OwnFaults, candidates); !alike.KeepsTTL {
+	if alike := advise.New(j).FirstAlike(t.Context(), o, judge.OwnFaults, candidates); !alike.KeepsTTL {
 		t.Errorf("a property does not notice that the code keeps its TTL: %+v", alike)
 	}
 }
@@ -124,7 +124,7 @@ func TestFailingSpinIsShrunkWithFewPolls(t *testing.T) {
 	o := j.Try(service(scenario.Fault{Kind: fault.Pause, On: "c2", At: 0, For: second}), judge.How{})
 	inFull, runs := polls, 0
 	j = watched(j, func(sim.Scenario) { runs++ })
-	d := diagnosis.New(j).Confirm(o).Diagnose(func(d diagnosis.Diagnoser, o *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
+	d := advise.New(j).Confirm(o).Diagnose(func(d advise.Diagnoser, o *outcome.Outcome) (sim.Scenario, *findcause.Explanation) {
 		return d.ShrinkWithin(t.Context(), space.Space(sim.Space{}), o)
 	})
 	if d.Kind != outcome.Spins || len(d.Scenario.Faults) > 0 || runs < 5 || polls > 2*inFull+runs*inFull/50 {

@@ -11,8 +11,8 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
-	"driftlock/sim/internal/diagnosis"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/advise"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
@@ -42,7 +42,7 @@ func service(faults ...scenario.Fault) scenario.Scenario {
 
 func newJudge(t *testing.T, w sim.Workload, options ...sim.Option) judge.Judge {
 	options = append(options, simtest.InBubble(t))
-	j := judge.New(judge.Case{Test: t, Workload: world.WorkloadOf(sim.Do(w)), Options: options, CauseOf: diagnosis.CauseOf})
+	j := judge.New(judge.Case{Test: t, Workload: world.WorkloadOf(sim.Do(w)), Options: options, CauseOf: advise.CauseOf})
 	t.Cleanup(j.Close)
 	return j
 }
@@ -59,8 +59,8 @@ func summary(s *search.Search) string {
 }
 
 // shrunk returns the diagnosis of a failure of a search.
-func shrunk(t *testing.T, s *search.Search, o *outcome.Outcome) diagnosis.Diagnosis {
-	return diagnosis.OfSearch(s).Confirm(o).Diagnose(func(d diagnosis.Diagnoser, o *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
+func shrunk(t *testing.T, s *search.Search, o *outcome.Outcome) advise.Diagnosis {
+	return advise.OfSearch(s).Confirm(o).Diagnose(func(d advise.Diagnoser, o *outcome.Outcome) (sim.Scenario, *findcause.Explanation) {
 		return d.Shrink(t.Context(), o)
 	})
 }

@@ -7,7 +7,7 @@ import (
 
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
-	"driftlock/sim/internal/diagnosis"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -58,7 +58,7 @@ func TestAcceptMatchesTheCausesThatReportsPrint(t *testing.T) {
 
 func TestCauseOfALateStartCanBeAccepted(t *testing.T) {
 	j := newJudge(t, comesLate)
-	printed := diagnosis.New(j).Explain(j.Try(withLateStart(), judge.How{})).Cause()
+	printed := advise.New(j).Explain(j.Try(withLateStart(), judge.How{})).Cause()
 	if !newJudge(t, comesLate, simtest.Accept("ready already", printed)).Try(withLateStart(), judge.How{}).IsAccepted() {
 		t.Errorf("Accept does not match the cause %q", printed)
 	}

@@ -9,10 +9,10 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/report"
 	"driftlock/sim/internal/run/rules"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 )
@@ -133,7 +133,7 @@ func isBug(name string) func(*testing.T) bool {
 
 func isKilledWithBlame(sc scenario.Scenario) bool {
 	killed := history.Event{Kind: history.Killed, At: int64(10 * second)}
-	return !verdict.Check(&history.History{Scenario: sc, Texts: []string{""}, All: []history.Event{killed}}).OK()
+	return !invariants.Check(&history.History{Scenario: sc, Texts: []string{""}, All: []history.Event{killed}}).OK()
 }
 
 // leavesKey judges a history in which an attempt fails and leaves its key, after a change.
@@ -148,7 +148,7 @@ func leavesKey(change func(*history.History)) func(*testing.T) bool {
 			{Kind: history.Refused, Key: key, At: 1e6},
 		}}
 		change(h)
-		return slices.Contains(verdict.Check(h).Broken(), scenario.LeftoverKey)
+		return slices.Contains(invariants.Check(h).Broken(), scenario.LeftoverKey)
 	}
 }
 

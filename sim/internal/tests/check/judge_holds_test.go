@@ -12,7 +12,7 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/child"
 	"driftlock/sim"
-	"driftlock/sim/internal/diagnosis"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/report"
 	"driftlock/sim/internal/report/page"
@@ -221,7 +221,7 @@ func TestReportOfOwnRedlock(t *testing.T) {
 	explained := func(sc sim.Scenario, w sim.Workload) result {
 		j := newJudge(t, w)
 		o := j.Try(sc, judge.How{Inspect: true})
-		return result{failed: o.Failed(), text: report.Of(o, "here", diagnosis.New(j).Explain(o))}
+		return result{failed: o.Failed(), text: report.Of(o, "here", advise.New(j).Explain(o))}
 	}
 	sc := scenario.Plain(1, 3)
 	sc.Network = network.Config{}

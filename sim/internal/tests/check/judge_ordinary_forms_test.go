@@ -10,10 +10,10 @@ import (
 	"driftlock/redlock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/report"
 	"driftlock/sim/internal/search"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 )
@@ -58,11 +58,11 @@ func TestGrantNamesTheServersThatHaveLostItsKey(t *testing.T) {
 	}
 	o := newJudge(t, takesOwnLock).Try(threeServers(jump("B"), jump("C")), judge.How{})
 	lease := o.Verdict.Leases[0]
-	blocks := func(yield func(*verdict.KeyLifetime) bool) {
+	blocks := func(yield func(*invariants.KeyLifetime) bool) {
 		for i := 0; i < len(o.Verdict.KeyLifetimes) && yield(&o.Verdict.KeyLifetimes[i]); i++ {
 		}
 	}
-	got := verdict.Keepers(&o.Scenario, blocks, o.Verdict.KeyLifetimes[0].Owner, lease.Key, lease.Granted)
+	got := invariants.Keepers(&o.Scenario, blocks, o.Verdict.KeyLifetimes[0].Owner, lease.Key, lease.Granted)
 	if want := "A, B and C (B and C had lost the key by then)"; got != want {
 		t.Errorf("the lock is from %s, want %s", got, want)
 	}

@@ -19,13 +19,13 @@ import (
 	"driftlock/sim/internal/coverage"
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/report/story"
 	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/internal/search"
 	"driftlock/sim/internal/tests/searchtest"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -47,7 +47,7 @@ var effects = map[string]func(t *testing.T) bool{
 		}).Try(sc, judge.How{}).Failed()
 	},
 	"only-code": func(t *testing.T) bool {
-		return !strings.Contains(story.Setup(new(history.History), service(), verdict.Verdict{}), "drift factor") // which only steps would use
+		return !strings.Contains(story.Setup(new(history.History), service(), invariants.Verdict{}), "drift factor") // which only steps would use
 	},
 	"bare-lock": func(t *testing.T) bool {
 		sc := scenario.Plain(2, 1)

@@ -7,8 +7,8 @@ import (
 	"driftlock/clock"
 	"driftlock/sim"
 	"driftlock/sim/internal/base/fault"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/judge"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 )
@@ -125,7 +125,7 @@ func TestSuspendOfTheOtherHolderStillExcuses(t *testing.T) {
 	if o.Overlaps.Paused == 0 {
 		t.Fatal("no sections have overlapped")
 	}
-	if late := verdict.LateWorkOf(&o.Verdict); o.Failed() || len(late) > 0 {
+	if late := invariants.LateWorkOf(&o.Verdict); o.Failed() || len(late) > 0 {
 		t.Errorf("the violation is %v, and %d sections are suspected", o.Violation, len(late))
 	}
 }

@@ -12,9 +12,9 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/coverage"
-	"driftlock/sim/internal/diagnosis"
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
@@ -120,7 +120,7 @@ func TestCausePrefersAStep(t *testing.T) {
 		}
 	}))
 	o := j.Try(service(scenario.Fault{Kind: fault.Freeze, On: "c1", At: second, For: 15 * second}), judge.How{})
-	if _, why := diagnosis.New(j).ShrinkWithin(t.Context(), space.Space(sim.Service()), o); !strings.Contains(why.Cause(), "went back") {
+	if _, why := advise.New(j).ShrinkWithin(t.Context(), space.Space(sim.Service()), o); !strings.Contains(why.Cause(), "went back") {
 		t.Errorf("the cause is %q", why.Cause())
 	}
 }
@@ -139,7 +139,7 @@ func TestLongSpinHasACause(t *testing.T) {
 		t.Errorf("a short spin fails: %s", report.Of(o, "", nil))
 	}
 	o := stepBack(20 * second)
-	result{failed: o.Kind == outcome.Spins, text: report.Of(o, "", diagnosis.New(j).Explain(o))}.fails(t,
+	result{failed: o.Kind == outcome.Spins, text: report.Of(o, "", advise.New(j).Explain(o))}.fails(t,
 		`Line: margin_machines_test.go:\d+`, "Cause: the clock of c1 went back", "!set a latency")
 }
 

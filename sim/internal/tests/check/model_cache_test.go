@@ -15,9 +15,9 @@ import (
 
 	"driftlock/internal/testkit"
 	"driftlock/sim"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/coverage/searchplan"
-	"driftlock/sim/internal/diagnosis"
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
@@ -184,7 +184,7 @@ func TestReportNamesTheHiddenRetryAndTheLoggedError(t *testing.T) {
 		}
 	}))
 	o := j.Try(sc, judge.How{Inspect: true})
-	result{failed: o.Failed(), text: report.Of(o, "here", diagnosis.New(j).Explain(o))}.
+	result{failed: o.Failed(), text: report.Of(o, "here", advise.New(j).Explain(o))}.
 		fails(t, "INCR at model_cache_test.go.* executed it twice", "Logs: .* error: too many")
 }
 

@@ -15,8 +15,8 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/internal/testkit/machines"
 	"driftlock/sim"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/coverage/searchplan"
-	"driftlock/sim/internal/diagnosis"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/report"
@@ -150,7 +150,7 @@ func promisesAreExact(t *testing.T, kinds ...voterKind) {
 			rt.Fatalf("%v is needed, and %v was not found to be too little", needed, l.allowance)
 		}
 		if l.allowance >= 0 { // any other holder is told to stay within its lease
-			advised := l.allowance + allowanceIn(rt, report.Of(failure, "here", diagnosis.OfSearch(s).Explain(failure)))
+			advised := l.allowance + allowanceIn(rt, report.Of(failure, "here", advise.OfSearch(s).Explain(failure)))
 			if extra := (advised - needed).Round(time.Microsecond); extra < 0 || extra > time.Millisecond {
 				rt.Fatalf("%v is needed, but %v is advised", needed, advised)
 			}
@@ -194,7 +194,7 @@ func TestPromisesFindMissingAllowance(t *testing.T) {
 	if failure == nil {
 		t.Fatal("no run has failed")
 	}
-	says(t, report.Of(failure, "here", diagnosis.OfSearch(s).Explain(failure)),
+	says(t, report.Of(failure, "here", advise.OfSearch(s).Explain(failure)),
 		"trusted-too-long", `when a promise of c\d ran out`, `Prevent: stop at least (79\d|80\d)µs earlier`)
 }
 
@@ -277,7 +277,7 @@ func adviceOn(t *testing.T, sp sim.Space, l votedLease) string {
 	if failure == nil {
 		t.Fatal("no run has failed")
 	}
-	return report.Of(failure, "here", diagnosis.OfSearch(s).Explain(failure))
+	return report.Of(failure, "here", advise.OfSearch(s).Explain(failure))
 }
 
 // The first grant fails already, but a renewal that is held back needs more: the holder then counts 5 s, and not 4 s.

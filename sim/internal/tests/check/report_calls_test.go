@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"driftlock/sim"
-	"driftlock/sim/internal/diagnosis"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome/timeline"
 	"driftlock/sim/internal/report"
@@ -99,7 +99,7 @@ func TestCauseNamesTheCallerOfAHelper(t *testing.T) {
 	sc.Aimed = []scenario.Aimed{{Kind: scenario.ErrorReply, On: "c1", Call: "INCR", For: 30 * second}}
 	j := newJudge(t, first(w))
 	o := j.Try(sc, judge.How{Inspect: true})
-	result{failed: o.Failed(), text: report.Of(o, "here", diagnosis.New(j).Explain(o))}.
+	result{failed: o.Failed(), text: report.Of(o, "here", advise.New(j).Explain(o))}.
 		fails(t, `Cause: c1's INCR at report_calls_test.go:\d+ from report_calls_test.go:\d+ from helpers_test.go:\d+ got an error`)
 	call := o.History.Calls[0]
 	for _, line := range []string{call.Site, call.Site + call.Trip.Callers} {

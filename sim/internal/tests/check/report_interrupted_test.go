@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"driftlock/sim"
-	"driftlock/sim/internal/diagnosis"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/advise"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/report"
@@ -42,7 +42,7 @@ func TestInterruptedLongRunGetsNoTimeline(t *testing.T) {
 }
 
 func TestFailureWithInterruptedRerunGetsOnlyAShortTimeline(t *testing.T) {
-	keep := func(_ diagnosis.Diagnoser, o *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
+	keep := func(_ advise.Diagnoser, o *outcome.Outcome) (sim.Scenario, *findcause.Explanation) {
 		return o.Scenario, nil
 	}
 	for calls, want := range map[int]string{10: "then the check failed", 6000: withoutTimeline} {
@@ -55,7 +55,7 @@ func TestFailureWithInterruptedRerunGetsOnlyAShortTimeline(t *testing.T) {
 			t.Errorf("%d calls, before the interrupt: %s", calls, text)
 		}
 		j.Watch.IsInterrupted = func() bool { return true }
-		text := report.Of(diagnosis.New(j).Confirm(o).Diagnose(keep).Outcome, "here", nil)
+		text := report.Of(advise.New(j).Confirm(o).Diagnose(keep).Outcome, "here", nil)
 		if !strings.Contains(strings.Join(strings.Fields(text), " "), want) {
 			t.Errorf("%d calls: want %q in %s", calls, want, text)
 		}

@@ -8,8 +8,8 @@ import (
 
 	"driftlock/sim"
 	"driftlock/sim/internal/driver/runner"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/report/page"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -31,7 +31,7 @@ func TestEachKeyOfALeaseHasItsHolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	var text strings.Builder
-	if err := page.HTML(&text, h, verdict.Check(h), page.Options{}); err != nil {
+	if err := page.HTML(&text, h, invariants.Check(h), page.Options{}); err != nil {
 		t.Fatal(err)
 	}
 	var chart struct {

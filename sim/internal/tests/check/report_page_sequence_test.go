@@ -12,11 +12,11 @@ import (
 	"driftlock/internal/testkit/webtest"
 	"driftlock/sim"
 	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/report"
 	"driftlock/sim/internal/report/page"
 	"driftlock/sim/internal/run/world"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -169,7 +169,7 @@ func TestUserHasTheFirstLane(t *testing.T) {
 	sc.Service = new(scenario.Service)
 	sc.Clients = append(sc.Clients, scenario.Client{Name: "u1", Host: true, User: true})
 	var b strings.Builder
-	if err := page.HTML(&b, &history.History{Scenario: sc}, verdict.Verdict{}, page.Options{}); err != nil {
+	if err := page.HTML(&b, &history.History{Scenario: sc}, invariants.Verdict{}, page.Options{}); err != nil {
 		t.Fatal(err)
 	}
 	if !regexp.MustCompile(`(?s)title="u1: user".*title="c1: client"`).MatchString(b.String()) {

@@ -11,7 +11,7 @@ import (
 
 	"driftlock/clock"
 	"driftlock/sim"
-	"driftlock/sim/internal/diagnosis"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
@@ -310,6 +310,6 @@ func TestAdviceNamesThePeerOfTheCause(t *testing.T) {
 		sc.Network.Cuts = []network.Cut{{From: []string{"c1"}, To: []string{sc.Clients[rival].Name}, For: minute}}
 		sc.Faults = []scenario.Fault{{Kind: "crash", On: voter, At: 17 * second, For: second}}
 		o := s.Judge().Try(sc, judge.How{Inspect: true})
-		says(t, report.Of(o, "here", diagnosis.OfSearch(s).Explain(o)), "Cause: .*"+voter+" crashed", "Try: .* when "+voter+" restarts")
+		says(t, report.Of(o, "here", advise.OfSearch(s).Explain(o)), "Cause: .*"+voter+" crashed", "Try: .* when "+voter+" restarts")
 	}
 }

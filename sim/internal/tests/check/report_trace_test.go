@@ -9,9 +9,9 @@ import (
 	"driftlock/sim"
 	"driftlock/sim/internal/driver/runner"
 	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/report/story"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -63,7 +63,7 @@ func TestTraceLeavesOutTheTeardownOfConnections(t *testing.T) {
 		h.Add(&history.Event{Kind: history.Carried, At: int64(at), Node: int16(sc.PlaceOf(1)), Note: h.Number("FIN"), Value: history.LostOnWay})
 	}
 	var trace strings.Builder
-	story.Trace(&trace, h, verdict.Verdict{}, story.Filter{})
+	story.Trace(&trace, h, invariants.Verdict{}, story.Filter{})
 	says(t, trace.String(), `^1\.0+ c1 sends FIN to c2, which gets lost$`)
 }
 
@@ -77,7 +77,7 @@ func TestTraceDoesNotGuessWhenTrustEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	var trace string
-	for l := range story.Select(h, verdict.Check(h), story.Filter{}) {
+	for l := range story.Select(h, invariants.Check(h), story.Filter{}) {
 		trace += l.Text + "\n"
 	}
 	if !strings.Contains(trace, "is gone from A: expired") || strings.Contains(trace, "no longer trusts") {

@@ -12,9 +12,9 @@ import (
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/driver/runner"
 	"driftlock/sim/internal/history"
+	"driftlock/sim/internal/invariants"
+	"driftlock/sim/internal/invariants/staleness"
 	"driftlock/sim/internal/run/machine"
-	"driftlock/sim/internal/verdict"
-	"driftlock/sim/internal/verdict/staleness"
 	"driftlock/sim/node"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
@@ -106,7 +106,7 @@ func TestBoundsOnClocksKnowEachFault(t *testing.T) {
 			moved = cmp.Or(moved, gain)
 			sc.Clients[0].ProgramClock = kind
 			expiresEarly, trustsTooLong := f.On == "A" && gain > 0, f.On == "c1" && gain < 0
-			if (expiresEarly || trustsTooLong) && verdict.Assumptions(&sc) == nil {
+			if (expiresEarly || trustsTooLong) && invariants.Assumptions(&sc) == nil {
 				t.Errorf("the clock %q moves by %v, but verdict.Assumptions would blame the lock", kind, gain)
 			}
 			bound := scenario.ClockBound{}.Including(&sc)

@@ -10,9 +10,9 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/findcause"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest"
 
@@ -201,7 +201,7 @@ func TestClockThatLagsInRequestIsTheCause(t *testing.T) {
 		if v.OK() {
 			t.Fatalf("%s: no violation", name)
 		}
-		if cause := explain.Why(sc, v, work).Cause(); !strings.Contains(cause, "a slow clock") || strings.Contains(cause, "bug") {
+		if cause := findcause.Why(sc, v, work).Cause(); !strings.Contains(cause, "a slow clock") || strings.Contains(cause, "bug") {
 			t.Errorf("%s: the cause is %q", name, cause)
 		}
 	}
@@ -251,7 +251,7 @@ func TestCachedClockCatchesUpAfterPause(t *testing.T) {
 }
 
 // verdictOf runs a scenario without a bubble.
-func verdictOf(t *testing.T, sc sim.Scenario, opts ...sim.Option) verdict.Verdict {
+func verdictOf(t *testing.T, sc sim.Scenario, opts ...sim.Option) invariants.Verdict {
 	t.Helper()
 	v, err := outcome.Test(sc, opts...)
 	if err != nil {

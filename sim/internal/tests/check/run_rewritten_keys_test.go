@@ -11,7 +11,7 @@ import (
 	"driftlock/internal/testkit"
 	"driftlock/redlock"
 	"driftlock/sim"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/scenario"
 )
 
@@ -89,7 +89,7 @@ func TestClientsThatDisagreeOnTheKey(t *testing.T) {
 	if !slices.Equal(v.Broken(), []sim.Invariant{scenario.TwoHolders}) || !strings.Contains(v.Worst().Text, `"c1:k" and "c2:k"`) {
 		t.Fatalf("want two holders and both keys, got %v", v.Violations)
 	}
-	why := explain.Why(twoInTurn(), v, work)
+	why := findcause.Why(twoInTurn(), v, work)
 	if strings.Contains(why.Cause(), "the lock has a bug") || len(why.Prevention) > 0 {
 		t.Errorf("the cause is %q, and the preventions are %q", why.Cause(), why.Prevention)
 	}

@@ -13,8 +13,8 @@ import (
 	"driftlock/clock"
 	"driftlock/internal/testkit"
 	"driftlock/sim"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/base/fault"
-	"driftlock/sim/internal/diagnosis"
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
@@ -35,7 +35,7 @@ func aimedOnly(t *testing.T, sp sim.Space, w sim.Workload, options ...sim.Option
 	t.Helper()
 	s := search.New(newJudge(t, w, options...), space.Space(sp.Hosts(world.RulesOf(options...).Hosts...)), search.Config{})
 	if o := searchtest.Aim(s); o != nil {
-		return result{failed: true, text: report.Of(o, "here", diagnosis.OfSearch(s).Explain(o))}
+		return result{failed: true, text: report.Of(o, "here", advise.OfSearch(s).Explain(o))}
 	}
 	return result{}
 }

@@ -14,9 +14,9 @@ import (
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
 	"driftlock/sim"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/coverage"
-	"driftlock/sim/internal/diagnosis"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/internal/generate/space"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
@@ -78,7 +78,7 @@ func (a advised) report(t *testing.T) string {
 	if o == nil {
 		return s.Coverage.Warnings().String()
 	}
-	d := diagnosis.OfSearch(s).Confirm(o).Diagnose(func(d diagnosis.Diagnoser, o *outcome.Outcome) (sim.Scenario, *explain.Explanation) {
+	d := advise.OfSearch(s).Confirm(o).Diagnose(func(d advise.Diagnoser, o *outcome.Outcome) (sim.Scenario, *findcause.Explanation) {
 		return d.Shrink(t.Context(), o)
 	})
 	return strings.Join(strings.Fields(report.Of(d.Outcome, "here", d.Why)), " ")

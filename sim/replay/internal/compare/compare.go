@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"driftlock/sim/internal/explain/fields"
+	"driftlock/sim/internal/findcause/fields"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/report/story"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/replay/internal/playback"
 	"driftlock/sim/scenario"
 )
@@ -78,7 +78,7 @@ func Runs(a, b *playback.Run, program []string) (Comparison, error) {
 
 // marginOf returns the smallest margin of the leases that ran out or outlasted their keys, or nil. ByRelease says that the
 // holder has deleted those keys, so the margin is only the latency of its release.
-func marginOf(v verdict.Verdict) (least *int64, byRelease bool) {
+func marginOf(v invariants.Verdict) (least *int64, byRelease bool) {
 	for _, l := range v.Leases {
 		margin := int64(l.Margin())
 		counts := (l.RanOut() || margin < 0) && max(margin, -margin) <= int64(scenario.MaxSpan)
@@ -86,8 +86,8 @@ func marginOf(v verdict.Verdict) (least *int64, byRelease bool) {
 			continue
 		}
 		least = &margin
-		byRelease = margin >= 0 && slices.ContainsFunc(v.KeyLifetimes, func(b verdict.KeyLifetime) bool {
-			return b.Owner == l.Owner && b.To == l.ExclusionEnds && b.Ends == verdict.Freed
+		byRelease = margin >= 0 && slices.ContainsFunc(v.KeyLifetimes, func(b invariants.KeyLifetime) bool {
+			return b.Owner == l.Owner && b.To == l.ExclusionEnds && b.Ends == invariants.Freed
 		})
 	}
 	return least, byRelease

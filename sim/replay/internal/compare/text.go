@@ -10,7 +10,7 @@ import (
 	"driftlock/internal/textio/cmdline"
 	"driftlock/sim/internal/base/arith"
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/explain/fields"
+	"driftlock/sim/internal/findcause/fields"
 	"driftlock/sim/scenario"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"driftlock/internal/textio/cmdline"
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/explain/fields"
+	"driftlock/sim/internal/findcause/fields"
 	"driftlock/sim/internal/replayproto"
 	"driftlock/sim/scenario"
 )

@@ -13,7 +13,7 @@ import (
 	"unicode/utf16"
 
 	"driftlock/internal/textio/textfile"
-	"driftlock/sim/internal/verdict"
+	"driftlock/sim/internal/invariants"
 )
 
 // read returns a file of testdata. An earlier release wrote them all.
@@ -42,7 +42,7 @@ func TestHistoriesOpenWhole(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			v := verdict.Check(h)
+			v := invariants.Check(h)
 			margin, _ := v.Margin()
 			got := fmt.Sprintf("%s %d %d %v %v\n", name, h.Len(), v.Broken(), margin, h.Hash())
 			if got != want {

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"reflect"
 
-	"driftlock/sim/internal/base/drawn"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/diagnosis"
+	"driftlock/sim/internal/base/savedinput"
 	"driftlock/sim/internal/judge"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/replayproto"
@@ -137,7 +137,7 @@ func (f finalCase) needsSilentWorkload(o *outcome.Outcome) bool {
 func (f finalCase) reportIfVanished() {
 	if kept := f.shrinking.kept; kept != nil && !f.shrinking.isReported {
 		f.shrinking.isReported = true
-		f.call.rt.Log(report.Of(kept.best, inSomeCase, nil) + diagnosis.NotRepeatable(kept.best, 0))
+		f.call.rt.Log(report.Of(kept.best, inSomeCase, nil) + advise.NotRepeatable(kept.best, 0))
 	}
 }
 
@@ -185,7 +185,7 @@ func (f finalCase) reportOwnCheck(passed *outcome.Outcome, hint string) string {
 
 // draws returns the random numbers with which a saved failure repeats the case, and the values that were drawn from them.
 // Only Property records the values. Otherwise the numbers come from the file in which rapid has saved the failure.
-func (f finalCase) draws() (rapidx.Draws, *drawn.Case) {
+func (f finalCase) draws() (rapidx.Draws, *savedinput.Case) {
 	if f.inProperty && f.call.invoked.File == "" && f.call.owner.record != nil {
 		return f.call.owner.record.forFile()
 	}

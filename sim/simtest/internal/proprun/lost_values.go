@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"driftlock/sim/internal/base/drawn"
+	"driftlock/sim/internal/base/savedinput"
 )
 
 // A saved failure proves a fix only if the property draws the values with which it failed. Suppose that the bug needs 137
@@ -17,19 +17,19 @@ import (
 
 // A lostValue is a saved value that the property has not drawn again.
 type lostValue struct {
-	drawn.Value        // as the file has it
-	isDrawn     bool   // the property still has a draw with that label
-	now         string // what that draw gives
+	savedinput.Value        // as the file has it
+	isDrawn          bool   // the property still has a draw with that label
+	now              string // what that draw gives
 }
 
 // lostValues compares the values in a file with those of its replay, which may have renamed, reordered and added draws.
-func lostValues(saved, replayed []drawn.Value) (lost []lostValue) {
+func lostValues(saved, replayed []savedinput.Value) (lost []lostValue) {
 	unmatched := slices.Clone(replayed)
 	for _, was := range saved {
 		i := indexOfLabel(unmatched, was.Label)
 		// A draw with a new label and the same value is taken for the renamed one.
 		if indexOfLabel(replayed, was.Label) < 0 {
-			i = slices.IndexFunc(unmatched, func(v drawn.Value) bool {
+			i = slices.IndexFunc(unmatched, func(v savedinput.Value) bool {
 				return v.Text == was.Text && indexOfLabel(saved, v.Label) < 0
 			})
 		}
@@ -45,8 +45,8 @@ func lostValues(saved, replayed []drawn.Value) (lost []lostValue) {
 	return lost
 }
 
-func indexOfLabel(values []drawn.Value, label string) int {
-	return slices.IndexFunc(values, func(v drawn.Value) bool { return v.Label == label })
+func indexOfLabel(values []savedinput.Value, label string) int {
+	return slices.IndexFunc(values, func(v savedinput.Value) bool { return v.Label == label })
 }
 
 func (v lostValue) String() string {

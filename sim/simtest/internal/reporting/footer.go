@@ -2,7 +2,7 @@ package reporting
 
 import (
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/replayproto"
 	"driftlock/sim/internal/report"
@@ -26,7 +26,7 @@ type Footer struct {
 
 // OfFile returns the footer for a file that has failed, and caches the run for "replay diff". The last line is the
 // command that replays the file, unless the user has just typed that.
-func (f Footer) OfFile(o *outcome.Outcome, file string, why *explain.Explanation) string {
+func (f Footer) OfFile(o *outcome.Outcome, file string, why *findcause.Explanation) string {
 	failureCache{f.in}.remember(o, file)
 	command := f.commands.Replay(o, file)
 	text := f.views.ofFailure(o, file) + f.HTMLRow(o, command, f.commands.At(o, file), why) + f.seedRow
@@ -38,7 +38,7 @@ func (f Footer) OfFile(o *outcome.Outcome, file string, why *explain.Explanation
 
 // HTMLRow writes the HTML report of a run if the flag asks for it, and returns a line about that. Command repeats the
 // run, and atCommand shows its states.
-func (f Footer) HTMLRow(o *outcome.Outcome, command, atCommand string, why *explain.Explanation) string {
+func (f Footer) HTMLRow(o *outcome.Outcome, command, atCommand string, why *findcause.Explanation) string {
 	if o.History == nil || f.in.HTML == "" {
 		return ""
 	}

@@ -2,9 +2,9 @@ package reporting
 
 import (
 	"driftlock/sim"
+	"driftlock/sim/internal/advise"
 	"driftlock/sim/internal/base/prose"
-	"driftlock/sim/internal/diagnosis"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/report"
 	"driftlock/sim/internal/search/checkjob"
@@ -33,7 +33,7 @@ type Incident struct {
 
 	Failure checkjob.Failure // as far as it is known; Confirm sets it
 
-	confirmed diagnosis.Confirmation
+	confirmed advise.Confirmation
 	saver     Saver
 	endStage  func() // of the progress
 }
@@ -76,7 +76,7 @@ func (in Incident) saveUnshrunk(sc sim.Scenario) savedfile.File {
 
 // Diagnose shrinks and explains the failure, and saves the result. Again is the command that finds the failure without a
 // file.
-func (in Incident) Diagnose(again string, shrink diagnosis.Shrinker) checkjob.Failure {
+func (in Incident) Diagnose(again string, shrink advise.Shrinker) checkjob.Failure {
 	r, failure := in.Reporter, in.Failure
 	r.T.Helper()
 	if in.confirmed.Outcome == nil { // the code shares memory, so no rerun would show anything
@@ -104,7 +104,7 @@ func (in Incident) Diagnose(again string, shrink diagnosis.Shrinker) checkjob.Fa
 }
 
 // FailureOf returns the failure of a run, with its report. Why may be nil.
-func FailureOf(o *outcome.Outcome, where string, why *explain.Explanation, notes ...prose.Row) checkjob.Failure {
+func FailureOf(o *outcome.Outcome, where string, why *findcause.Explanation, notes ...prose.Row) checkjob.Failure {
 	return checkjob.Failure{
 		Signature: o.Signature(), Report: report.Of(o, where, why, notes...), Brief: report.Brief(o, why),
 		HasCause: why != nil && len(why.Causes) > 0, Lacking: o.Lacking, Format: o.Format,

@@ -5,8 +5,8 @@ import (
 
 	"driftlock/internal/textio/cmdline"
 	"driftlock/sim"
-	"driftlock/sim/internal/base/drawn"
-	"driftlock/sim/internal/explain/fields"
+	"driftlock/sim/internal/base/savedinput"
+	"driftlock/sim/internal/findcause/fields"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest/internal/rapidx"
 )
@@ -25,7 +25,7 @@ type Label struct {
 	runsSteps   bool // the clients are the built-in ones
 	settings    scenario.SavedWith
 	draws       rapidx.Draws
-	rapidCase   *drawn.Case
+	rapidCase   *savedinput.Case
 }
 
 // On returns a scenario with the label.

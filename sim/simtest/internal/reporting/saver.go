@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"driftlock/sim"
-	"driftlock/sim/internal/diagnosis"
-	"driftlock/sim/internal/explain"
+	"driftlock/sim/internal/advise"
+	"driftlock/sim/internal/findcause"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/replayproto"
 	"driftlock/sim/simtest/internal/rapidx"
@@ -27,8 +27,8 @@ type Saver struct {
 	in         testenv.Invocation
 	label      Label
 	footer     Footer
-	diagnoser  diagnosis.Diagnoser // checks that the saved file fails too
-	isExpected bool                // a suite knows the failure, so it is not saved
+	diagnoser  advise.Diagnoser // checks that the saved file fails too
+	isExpected bool             // a suite knows the failure, so it is not saved
 }
 
 // isOn reports whether a failing scenario is written to a file.
@@ -54,7 +54,7 @@ func (s Saver) SaveAtOnce(sc sim.Scenario, where string) savedfile.File {
 // Save saves the scenario of a run in place of an earlier file, which may be zero. It returns the last lines of the report.
 // Again is the command that finds the failure without a file.
 func (s Saver) Save(
-	earlier savedfile.File, o *outcome.Outcome, why *explain.Explanation, again string,
+	earlier savedfile.File, o *outcome.Outcome, why *findcause.Explanation, again string,
 ) (_ savedfile.File, footer string) {
 	sc := s.label.On(o.Scenario)
 	if !s.isOn() {

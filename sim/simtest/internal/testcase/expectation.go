@@ -8,9 +8,9 @@ import (
 
 	"driftlock/internal/textio/cmdline"
 	"driftlock/sim"
+	"driftlock/sim/internal/invariants"
 	"driftlock/sim/internal/outcome"
 	"driftlock/sim/internal/run/config"
-	"driftlock/sim/internal/verdict"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simtest/internal/testenv"
 )
@@ -51,7 +51,7 @@ func (x expectation) mismatch(o *outcome.Outcome) []string {
 		return o.Blamed.Mismatch(nil)
 	}
 	counted := o.Verdict
-	counted.Violations = slices.DeleteFunc(slices.Clone(counted.Violations), func(v verdict.Violation) bool {
+	counted.Violations = slices.DeleteFunc(slices.Clone(counted.Violations), func(v invariants.Violation) bool {
 		isTolerated := (o.IsAccepted() || o.LockBroke) && !slices.Contains(o.Blamed.Broken(), v.Invariant)
 		return isTolerated && !slices.Contains(e.Breaks, v.Invariant)
 	})
