@@ -15,7 +15,7 @@ import (
 
 // -timeout leaves the search nothing of its hour.
 func TestTimeoutThatCutsTheBudgetIsReported(t *testing.T) {
-	c := (&Test{SavedFiles: func(*testing.T) []string { return nil }}).newCheck(t, sim.Service().Clients(2, 2), func(p *sim.Process) { p.Sleep(time.Second) }, nil)
+	c := new(Test).newCheck(t, sim.Service().Clients(2, 2), func(p *sim.Process) { p.Sleep(time.Second) }, nil)
 	defer c.Judge.Close()
 	how := searchFlags{Time: time.Hour, Shard: job.Shard{Index: 1, Of: 2}}
 	if cut := newSearcher(c, how, c.newStart(how)).budget.TimeCut(); cut != 0 {
@@ -41,7 +41,7 @@ func TestSearchGoesOnWhileUndecided(t *testing.T) {
 		}
 	}
 	lockKeys := world.WithRules(func(c *config.Config) { c.LockKeys = []string{"lock:*"} })
-	c := (&Test{SavedFiles: func(*testing.T) []string { return nil }}).newCheck(t, sim.Faulty().Nodes(1, 1).Clients(2, 3), ownKey, []sim.Option{lockKeys})
+	c := new(Test).newCheck(t, sim.Faulty().Nodes(1, 1).Clients(2, 3), ownKey, []sim.Option{lockKeys})
 	defer c.Judge.Close()
 	s := newSearcher(c, searchFlags{Shard: job.Whole}, searchStart{Seed: 1})
 	s.budget = search.NewBudget(search.BudgetOptions{Count: 5, HasCount: true})
