@@ -248,6 +248,34 @@ func TestLaneRetries(t *testing.T) {
 	}
 }
 
+// TestLaneSparesASilentServer: of many unconfirmed releases, a server gets one at a time while it is silent, and all of
+// them as soon as it answers.
+func TestLaneSparesASilentServer(t *testing.T) {
+	t.Parallel()
+	const releases = 100
+	var l Lane
+	for i := range releases {
+		l.Push(0, &protocol.Request{Op: protocol.OpRelease, Key: "k", Owner: fmt.Sprint(i), TTL: time.Hour}, 50*ms, nil)
+	}
+	var now time.Duration
+	for ; now < 10*time.Minute; now, _ = l.Retry() {
+		if batch := l.Take(now); now > time.Minute && len(batch) != 1 {
+			t.Fatalf("after a silence of %v, a batch has %d releases", now, len(batch))
+		}
+		l.Settle(now, nil)
+	}
+	confirmed := map[string]bool{}
+	for batch := l.Take(now); batch != nil; batch = l.Take(now) {
+		for _, release := range batch {
+			confirmed[release.Owner] = true
+		}
+		l.Settle(now, slices.Repeat([]protocol.Reply{{Status: protocol.Done}}, len(batch)))
+	}
+	if len(confirmed) != releases {
+		t.Errorf("the server answers again, but gets only %d releases without a pause", len(confirmed))
+	}
+}
+
 // TestLaneMemory: a server that is down for days does not fill the memory.
 func TestLaneMemory(t *testing.T) {
 	t.Parallel()
