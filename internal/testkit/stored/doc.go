@@ -8,8 +8,9 @@
 // The folder testdata/files/COMMIT has files that a release has written, and workloads/COMMIT has buggy tests with the
 // failures that they saved. Never edit a kept file. Edit a workload as today's API needs, but keep its bug.
 //
-// When a release adds to a format, let it write a file that has the addition, and keep that. List a new workload in
-// workloads/main_test.go, and make the release the last of releases in stores_test.go.
+// When a release adds to a format, let it write a file that has the addition, and keep that. For a saved failure, run a kept
+// workload with that release, and put the file below testdata/files/COMMIT/failures. Then make the release the last of
+// releases in stores_test.go.
 //
 // The module's path is not below driftlock/internal, because the simulator takes such code for its own, and does not
 // preempt it.

@@ -68,8 +68,13 @@ func (w workload) binary(t *testing.T, onMachines bool) string {
 
 // run runs some of the workload's tests beside a copy of its testdata, so that they cannot change a kept file.
 func (w workload) run(t *testing.T, onMachines bool, tests string, flags ...string) outcome {
+	return w.runWith(t, filepath.Join("workloads", string(w), "testdata"), onMachines, tests, flags...)
+}
+
+// runWith is like run, but copies another folder as the workload's testdata.
+func (w workload) runWith(t *testing.T, testdata string, onMachines bool, tests string, flags ...string) outcome {
 	binary, dir := w.binary(t, onMachines), t.TempDir()
-	check(t, os.CopyFS(filepath.Join(dir, "testdata"), os.DirFS(filepath.Join("workloads", string(w), "testdata"))))
+	check(t, os.CopyFS(filepath.Join(dir, "testdata"), os.DirFS(testdata)))
 	t.Setenv("WORKLOAD", string(w))
 	return run(t, dir, binary, append(flags, "-test.run="+tests, "-rapid.seed=1", "-rapid.nofailfile")...)
 }
@@ -88,6 +93,21 @@ func TestSavedFailuresFail(t *testing.T) {
 	}
 	eachFile(t, "testdata/driftlock/*.json", test)
 	eachFile(t, "testdata/driftlock/*/*.json", test) // of subtests
+}
+
+// TestFailuresSavedByLaterReleasesFail replays the files that a release has saved for the workload of an earlier release.
+func TestFailuresSavedByLaterReleasesFail(t *testing.T) {
+	for _, c := range []struct{ release, workload, test, want string }{
+		{"1a172ffb", "dc5ed723", "TestBuggyBlackout", "two-holders in testdata/driftlock/TestBuggyBlackout.json"},
+		{"1a172ffb", "46022766", "TestBuggyPeersProperty", "trusted-too-long in testdata/driftlock/TestBuggyPeersProperty.json"},
+		{"1a172ffb", "69189102", "TestBuggyParcels", "137 parcels do not fit into 3 trucks"},
+	} {
+		testdata := filepath.Join("testdata/files", c.release, "failures", c.workload)
+		got := workload(c.workload+"/tests").runWith(t, testdata, false, "^"+c.test+"$", "-rapid.checks=0")
+		if got.status == 0 || !strings.Contains(got.stdout, c.want) {
+			t.Errorf("want %+v, got %+v", c, got)
+		}
+	}
 }
 
 // TestSavedOutagesFail: these failures need the outage budget of their release, two node timeouts. The search would find

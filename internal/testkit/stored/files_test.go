@@ -15,6 +15,7 @@ func TestScenarioFiles(t *testing.T) {
 	files := slices.Concat(
 		glob(t, "testdata/files/*/scenario-*.json"),
 		glob(t, "testdata/files/*/catalogue/*.json"),
+		glob(t, "testdata/files/*/failures/*/driftlock/*.json"),
 		glob(t, "workloads/*/*/testdata/*/*.json"),
 		glob(t, "workloads/*/*/testdata/*/*/*.json"),
 	)

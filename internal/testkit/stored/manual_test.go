@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,7 +20,7 @@ func TestManualOfLastRelease(t *testing.T) {
 	manual := checkOut(t, releases[len(releases)-1])
 	for _, c := range []struct {
 		page, test string
-		edit       []string // the old text and the new one
+		edit       []string // pairs of an old text and a new one
 		failure    string   // empty if the test passes
 	}{
 		{"README.md", "TestDrift", nil, "trusted-too-long"},
@@ -27,19 +28,21 @@ func TestManualOfLastRelease(t *testing.T) {
 		{"docs/properties.md", "TestPause", nil, `entered the critical section "work"`},
 		{"docs/properties.md", "TestExport", nil, "two-holders"},
 		{"docs/properties.md", "TestExport", []string{"9980*", "9800*"}, ""},
-		// The job of 9 s failed only with a node timeout that production lacks, as the changelog says.
-		{"docs/properties.md", "TestJob", nil, ""},
-		{"docs/properties.md", "TestJob", []string{"9 * time.Second", "9700 * time.Millisecond"}, "has outlasted its lock"},
+		{"docs/properties.md", "TestJob", nil, "has outlasted its lock"},
+		{"docs/properties.md", "TestJob", []string{
+			"lock := p.Lock()", "lock := p.Lock(redlock.WithMinValidity(jobTime))",
+			`"driftlock/clock"`, `"driftlock/clock"; "driftlock/redlock"`,
+		}, ""},
 		{"docs/tutorial.md", "TestTopUp", nil, "foreign-delete"},
 		{"docs/testing.md", "TestProfiles", nil, ""},
 	} {
 		t.Run(c.test, func(t *testing.T) {
 			page := read(t, filepath.Join(manual, c.page))
-			if c.edit != nil {
-				if !strings.Contains(page, c.edit[0]) {
-					t.Fatalf("%s doesn't have %q", c.page, c.edit[0])
+			for edit := range slices.Chunk(c.edit, 2) {
+				if !strings.Contains(page, edit[0]) {
+					t.Fatalf("%s doesn't have %q", c.page, edit[0])
 				}
-				page = strings.ReplaceAll(page, c.edit[0], c.edit[1])
+				page = strings.Replace(page, edit[0], edit[1], 1)
 			}
 			dir := moduleOfPrograms(t, page)
 			got := run(t, dir, "go", "test", "-vet=off", "-v", "-run=^"+c.test+"$", "-rapid.seed=1")

@@ -50,6 +50,7 @@ func TestRecordsOfTestsKeepTheirVerdicts(t *testing.T) {
 		{"e9bceb38", "Step-*", 0, "PASS", "869 scenarios"},
 		{"e9bceb38", "Semaphore-*", 1, "FAIL", "That makes 3 holders"},
 		{"e8f433f7", "GaveUp-*", 0, "PASS", "search gave up adding slow replies"},
+		{"1a172ffb", "Passed-*", 0, "PASS", "502 scenarios"},
 	} {
 		t.Run(c.release+"/"+c.files, func(t *testing.T) {
 			files := glob(t, recordsOf(c.release)+"/TestRecord"+c.files+".jsonl")
