@@ -17,7 +17,7 @@ import (
 	"driftlock/sim/scenario"
 )
 
-// Each scenario that breaks a promise lists the causes. The ones in explain/testdata were once
+// Each scenario that breaks a promise lists the causes. The ones in findcause/testdata were once
 // explained wrongly, when the program argued instead of trying.
 func TestCauses(t *testing.T) {
 	testkit.Thorough(t)

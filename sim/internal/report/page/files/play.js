@@ -5,7 +5,7 @@ import { positionText, statePanel } from './state.js';
 import { load } from './view.js';
 
 /** @import { Scenario, Slider } from './controls.js' */
-/** @typedef {{text: string, error: string}} Answer see package play */
+/** @typedef {{text: string, error: string}} Answer see package playground */
 /** @typedef {(call: string, argument: string) => Answer | Promise<Answer>} Simulator */
 /** @typedef {{importObject: WebAssembly.Imports, run: (program: WebAssembly.Instance) => void}} GoRuntime */
 
