@@ -1,9 +1,12 @@
 package coverage
 
 import (
+	"fmt"
 	"slices"
 
+	"driftlock/clock"
 	"driftlock/sim/internal/base/arith"
+	"driftlock/sim/internal/base/lockop"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
 	"driftlock/sim/internal/invariants"
@@ -23,6 +26,11 @@ type acquires struct {
 
 	// IsRightlyRefused says that a fixed scenario has shown what it was written for: see invariants.RightRefusal.
 	IsRightlyRefused bool `json:"rightly_refused,omitzero"`
+
+	// These count the servers' replies to an acquire, in runs without a grant.
+	Replies     int            `json:"acquire_replies,omitzero"`
+	LateReplies int            `json:"late_replies,omitzero"` // their round trip took longer than the node timeout
+	NodeTimeout clock.Duration `json:"node_timeout,omitzero"` // the longest that a reply has missed
 }
 
 // LockEvidence returns the part of a run's evidence that every entry point has, even without a Test.
@@ -38,14 +46,38 @@ func LockEvidence(h *history.History, v *invariants.Verdict, runsSteps bool) Evi
 			e.Acquires.Refusal = h.Text(x.Note)
 		}
 	}
+	if e.Grants == 0 {
+		e.Acquires.countReplies(h)
+	}
 	return e
+}
+
+func (a *acquires) countReplies(h *history.History) {
+	timeouts := map[int16]clock.Duration{} // by client: of its latest acquire
+	sentAt := map[event.Message]int64{}
+	for i := range h.All {
+		switch e := &h.All[i]; {
+		case !lockop.Acquires(e.Op):
+		case e.Kind == history.Asked:
+			timeouts[e.Client] = clock.Duration(event.NodeTimeout(e))
+		case e.Kind == history.Sent:
+			sentAt[event.MessageOf(e)] = e.At
+		case e.Kind == history.Received && timeouts[e.Client] > 0:
+			a.Replies++
+			if roundTrip := clock.Duration(e.At - sentAt[event.MessageOf(e)]); roundTrip >= timeouts[e.Client] {
+				a.LateReplies++
+				a.NodeTimeout = max(a.NodeTimeout, timeouts[e.Client])
+			}
+		}
+	}
 }
 
 // endsInFirstLease reports whether a run has ended while its first holder still worked: either the lease was still valid, or
 // the work has outlasted it, and the holder has released it only when the run was over.
 //
 // It is false for work that is meant to last, such as a leader's. Such work renews its lease or writes as it goes, or has
-// no deadline that the simulator knows.
+// no deadline that the simulator knows. It is also false if the holder has released another lock, as a job of
+// redlock.OncePerTick does while the mark of its tick stays.
 func endsInFirstLease(h *history.History, v *invariants.Verdict) bool {
 	if len(v.Leases) == 0 {
 		return false
@@ -59,7 +91,9 @@ func endsInFirstLease(h *history.History, v *invariants.Verdict) bool {
 	if !hasDeadline || !stillWorked || h.End < until {
 		return false
 	}
-	progress := []history.EventKind{history.Extended, history.Used, history.Stored, history.Wrote, history.Left, history.Ended}
+	progress := []history.EventKind{
+		history.Extended, history.Releasing, history.Used, history.Stored, history.Wrote, history.Left, history.Ended,
+	}
 	return !slices.ContainsFunc(h.All, func(e history.Event) bool {
 		isOfHolder := e.Client >= 0 && h.Scenario.Clients[e.Client].Name == first.Client
 		return isOfHolder && first.Granted <= e.At && e.At < until && slices.Contains(progress, e.Kind)
@@ -70,6 +104,9 @@ func onlyRefusals(e *Evidence, _ Claim) *Inconclusive {
 	switch a := e.Acquires; {
 	case e.Grants > 0, a.IsRightlyRefused:
 		return nil
+	case 2*a.LateReplies > a.Replies:
+		return &Inconclusive{What: "no lock was granted", Advice: fmt.Sprintf("Most round trips exceed the node timeout of %v. "+
+			"Raise it with redlock.WithNodeTimeout or the space's Timeouts, or lower the latency.", a.NodeTimeout)}
 	case a.Refusal != "":
 		return &Inconclusive{What: "no lock was granted", Advice: "One of the errors: " + a.Refusal}
 	default:

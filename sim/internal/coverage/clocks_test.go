@@ -118,3 +118,17 @@ func TestFixedScenarioNeedsLessEvidence(t *testing.T) {
 		}
 	}
 }
+
+func TestRunThatEndsDuringALeaseSaysSo(t *testing.T) {
+	const endedEarly, cutOff = "all work ended before its deadline", "a run ended during a lease"
+	for work, want := range map[time.Duration]string{time.Second: endedEarly, time.Minute: cutOff} {
+		sc := scenario.Plain(1, 1)
+		sc.Length(5 * time.Second)
+		sc.Clients[0].Clock.Rate = clock.Ratio(95, 100)
+		var covered Coverage
+		addRun(t, &covered, Test{IsFixed: true}, sc, works(work))
+		if got := covered.Brief(""); !strings.Contains(got, want) {
+			t.Errorf("work of %v: no %q in\n%s", work, want, got)
+		}
+	}
+}

@@ -75,6 +75,10 @@ type Coverage struct {
 	Refused  int            `json:"refused,omitzero"` // writes that a resource refused
 	Injected map[string]int `json:"struck,omitzero"`  // by class of faults: scenarios in which it affected a holder
 
+	// HasFewCases says that a property was asked for fewer than EnoughRuns cases, and has made fewer runs. Unlike Check, it
+	// can't draw more, so nothing that may be missing by chance fails it.
+	HasFewCases bool `json:"-" join:"-"`
+
 	// onlyScenario is the scenario of a property whose runs have all had the same one, and otherwise nil. A property
 	// has no shards, so no record needs it.
 	onlyScenario *scenario.Scenario

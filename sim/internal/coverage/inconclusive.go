@@ -53,6 +53,7 @@ const (
 
 	afterEnoughRuns       condition = 1 << iota
 	afterEnoughRunsOfTest           // the cell of a sweep may have fewer
+	afterMoreRuns                   // Check first draws enough runs, but a fixed scenario or a short search is judged as it is
 	withoutControl
 	inSweeps
 )
@@ -63,13 +64,14 @@ var reasons = slices.Concat([]reason{
 	{"no-listener", always, noListener},
 	{"idle-host", always, idleHost},
 	{"never-worked", always, neverWorked},
-	{"only-refusals", always, onlyRefusals},
+	{"only-refusals", afterMoreRuns, onlyRefusals},
 	{"no-request", always, noRequest},
 	{"no-exchange", always, noExchange},
 	{"unworked-destination", always, unworkedDestination},
 	{"unserved-users", always, unservedUsers},
 	{"check-never-returned", always, checkNeverReturned},
-	{"unmatched-lock-keys", always, unmatchedLockKeys},
+	{"unmatched-lock-keys", afterMoreRuns, unmatchedLockKeys},
+	{"lock-in-memory", always, lockInMemory},
 	{"unmatched-promises", afterEnoughRuns, unmatchedPromises},
 	{"ended-before-write", afterEnoughRuns, endedBeforeWrite},
 	{"nothing-to-pause", always, nothingToPause},
@@ -114,10 +116,10 @@ func (e *Evidence) firstOf(list []reason, claim Claim, controlled bool) *Inconcl
 	return nil
 }
 
-// Undecided reports whether a reason would count against a test if there were more runs.
+// Undecided reports whether more runs could remove a reason, or make it count against a test.
 func (e *Evidence) Undecided() bool {
 	return e.Runs < EnoughRuns && slices.ContainsFunc(reasons, func(r reason) bool {
-		return r.when&(afterEnoughRuns|afterEnoughRunsOfTest) != 0 && r.check(e, CodeIsCorrect) != nil
+		return r.when&(afterEnoughRuns|afterEnoughRunsOfTest|afterMoreRuns) != 0 && r.check(e, CodeIsCorrect) != nil
 	})
 }
 

@@ -42,6 +42,7 @@ func TestEachReasonToShowNothing(t *testing.T) {
 		"unserved-users":       func(e *Evidence) { e.Reach.HasUsers = true },
 		"check-never-returned": func(e *Evidence) { e.Assertions.Checks = never("done") },
 		"unmatched-lock-keys":  func(e *Evidence) { e.Grants, e.Locks.Patterns = 0, never("lock:*") },
+		"lock-in-memory":       func(e *Evidence) { e.Locks.ServerlessKey = "orders" },
 		"unmatched-promises":   func(e *Evidence) { e.Locks.Promised = never("leader") },
 		"ended-before-write":   func(e *Evidence) { e.Marks.Writes, e.Marks.CutOff = 0, 1 },
 		"only-lock-checked":    func(e *Evidence) { e.Marks.Writes, e.Marks.LockMayBreak = 0, true },
@@ -81,11 +82,15 @@ func TestEachReasonToShowNothing(t *testing.T) {
 			}
 			few := e
 			few.Runs--
-			if want := r.when&(afterEnoughRuns|afterEnoughRunsOfTest) != 0; few.Undecided() != want || want && counts(few, CodeIsCorrect) {
+			waits := r.when&(afterEnoughRuns|afterEnoughRunsOfTest) != 0
+			if few.Undecided() != (waits || r.when&afterMoreRuns != 0) || waits && counts(few, CodeIsCorrect) {
 				t.Errorf("with one run less, undecided is %v, and the reason %+v", few.Undecided(), few.Inconclusive(CodeIsCorrect))
 			}
 			if want := r.when&afterEnoughRuns == 0; counts(few, DeadlinesHold) != want {
 				t.Errorf("with one run less, the reason of a sweep is %+v", few.Inconclusive(DeadlinesHold))
+			}
+			if short := (Coverage{Evidence: few, HasFewCases: true}); short.Err("") != nil {
+				t.Errorf("a property with few cases fails: %v", short.Err(""))
 			}
 			if e.Control.Controls, e.Control.Noticed = 1, "an update was lost"; r.when&withoutControl != 0 && counts(e, DeadlinesHold) {
 				t.Error("the guess overrules the control")

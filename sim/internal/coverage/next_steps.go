@@ -7,7 +7,7 @@ func nextSteps(c *Coverage) (r prose.Remarks) {
 	ownsCode := c.Code && !c.IsInSuite // in a suite, the user has written neither the workload nor the space
 	hasLock := c.Grants > 0 || c.Locks.UnjudgedKey != "" || c.mayLock() && c.Locks.KeepsKeys
 	isMarked := c.ChecksWork() || c.Locks.UsesHolds
-	hasTooFewRuns := c.Undecided() && !c.isFixed
+	hasTooFewRuns := c.Undecided() && !c.isFixed || c.HasFewCases && c.Inconclusive(CodeIsCorrect) != nil
 	passedWithoutLock := c.Control.Controls > 0 && c.Control.Noticed == "" // in the negative control
 
 	r.AddIf(c.Reach.unreachable() != "", "an address was never reached: %s", c.Reach.unreachable())

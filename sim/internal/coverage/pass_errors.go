@@ -26,10 +26,10 @@ func (c *Coverage) Cuts() Warnings {
 }
 
 func (c *Coverage) lackOfEvidence(source string) error {
-	if c.Runs == 0 {
+	if c.Runs == 0 && !c.HasFewCases {
 		return errors.New("no scenario ran and was checked, so the test is inconclusive: ask for more with -rapid.checks")
 	}
-	if s := c.Inconclusive(CodeIsCorrect); s != nil {
+	if s := c.Inconclusive(CodeIsCorrect); s != nil && !c.HasFewCases {
 		return s.Err(c.Runs, source)
 	}
 	if err := c.unreachedError(source); err != nil {

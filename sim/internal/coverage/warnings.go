@@ -71,6 +71,9 @@ func (c *Coverage) warningsNamed(names ...rules.Warning) Warnings {
 // mayLackFaults has the warnings that correct code gets if the faults do not reach it, or are too short for it.
 var mayLackFaults = []rules.Warning{rules.NoEvidence, rules.NoMargin, rules.NoControl, rules.NothingChecked}
 
+// mayLackCases has the warnings that correct code gets if a few cases happen not to reach some part of it.
+var mayLackCases = []rules.Warning{rules.NoEvidence, rules.NothingChecked, rules.IdleAction, rules.UnjudgedModel, rules.UnseenWrites}
+
 // Untried says how to make the runs longer, if that may remove a warning. Otherwise it returns "".
 func (c *Coverage) Untried() string {
 	var b strings.Builder
@@ -90,6 +93,7 @@ func (c *Coverage) allWarnings() Warnings {
 	all = slices.DeleteFunc(all, c.isRefuted)
 	all = slices.DeleteFunc(all, func(w Warning) bool { return w.Name.Row() < 0 }) // of a stored record
 	for i, w := range all {
+		all[i].ByChance = w.ByChance || c.HasFewCases && slices.Contains(mayLackCases, w.Name)
 		if slices.Contains(mayLackFaults, w.Name) {
 			all[i].Text = c.ifMute() + w.Text
 		}
