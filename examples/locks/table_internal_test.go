@@ -74,7 +74,7 @@ func cellOf(row simlock.Row) string {
 	case m != nil && m.Value != nil && *m.Value < 0:
 		return "negative"
 	case m != nil && m.Value != nil:
-		return m.Value.String() + " at most"
+		return m.Value.String() + " or less"
 	case row.Status == simlock.Held:
 		limit := leftOut.ReplaceAllString(row.Detail, "")
 		cell := strings.TrimSpace("held " + limit)

@@ -139,7 +139,7 @@ func TestHolderThatDoesNotStop(t *testing.T) {
 		string(silentLoss): "it still trusts its lease long after another client's grant",
 	} {
 		run{lock: lock, properties: simlock.Margin, flags: []string{"-test.short"}}.expect(t, false,
-			"margin failed "+head+detail+cures, `!s at most|not from its reply|not count from the reply`)
+			"margin failed "+head+detail+cures, `!s or less|not from its reply|not count from the reply`)
 	}
 }
 

@@ -126,8 +126,8 @@ var mistakes = []struct {
 	{renewsAfterLoss, simlock.NoLeak, "goroutine-leak: 3 goroutines of c1 .* Cause: c1 was paused"},
 	{leaksPerLease, simlock.NoLeak, "goroutine-leak"},
 	{leaksPerWait, simlock.NoLeak, "goroutine-leak"},
-	{noAllowance, simlock.Margin, `-\d+ms at most; the holder must stop at least 110ms earlier`},
-	{renewalFromReply, simlock.Margin, `-\S+ at most; count the lease from before the request`},
+	{noAllowance, simlock.Margin, `-\d+ms or less; the holder must stop at least 110ms earlier`},
+	{renewalFromReply, simlock.Margin, `-\S+ or less; count the lease from before the request`},
 	{silentLoss, simlock.LossNoticed, "two-holders. Cause: .* set NoticesWithin"},
 	{lateNotice, simlock.LossNoticed, "two-holders. Cause: "},
 	{tokenFromClock, simlock.Exclusion, "two-holders"},
@@ -153,7 +153,7 @@ func TestMistakesWithOtherSeeds(t *testing.T) {
 }
 
 const allHeld = `(minority-down not promised |` +
-	`\S+ held (\d+ planned faults were left out |\d\S+ at most; for clocks .*? of 0.01 )?){17}`
+	`\S+ held (\d+ planned faults were left out |\d\S+ or less; for clocks .*? of 0.01 )?){17}`
 
 func TestCorrectLock(t *testing.T) {
 	run{lock: string(none), flags: []string{"-test.short"}}.expect(t, true, allHeld,

@@ -51,7 +51,7 @@ var quiet = []string{"-test.v=false"}
 
 func TestNoteOnLostAlone(t *testing.T) {
 	run{lock: "lost-late", properties: simlock.Margin, flags: quiet}.expect(t, true,
-		`passed, but Note: By Lost alone, the margin is -5.1\d*s at most`)
+		`passed, but Note: By Lost alone, the margin is -5.1\d*s or less`)
 	run{lock: "lost-in-time", properties: simlock.Margin, flags: quiet}.expect(t, true, "!Note")
 }
 

@@ -93,7 +93,7 @@ var fewChecks = []string{"-rapid.checks=20"}
 
 func TestLateNotice(t *testing.T) {
 	run{lock: "within-6s", properties: "margin|loss", flags: fewChecks}.expect(t, true,
-		`margin not promised -5.1\d*s at most; the holder must stop at least 5.3s earlier; .* loss-noticed held within 6s`)
+		`margin not promised -5.1\d*s or less; the holder must stop at least 5.3s earlier; .* loss-noticed held within 6s`)
 	run{lock: "within-4s", properties: "loss"}.expect(t, false, "loss-noticed failed two-holders")
 }
 
@@ -110,7 +110,7 @@ func TestUntriedPropertyIsNotHeld(t *testing.T) {
 }
 
 func TestMarginNamesTheTestsAllowance(t *testing.T) {
-	run{lock: "no-deadline", properties: simlock.Margin}.expect(t, true, `margin held \d+ms at most; the lease has no Deadline, .* stops 9.798s after`)
+	run{lock: "no-deadline", properties: simlock.Margin}.expect(t, true, `margin held \d+ms or less; the lease has no Deadline, .* stops 9.798s after`)
 }
 
 func TestKnownFailure(t *testing.T) {

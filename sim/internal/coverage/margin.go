@@ -17,7 +17,7 @@ import (
 // measures it for each piece of marked work: once after the grant of its lease, and once after each distinct renewal. Any
 // of those measurements can fail. This file writes the row "Margin" of a summary from them:
 //
-//	Margin:  905ms (the least found) for "mail" if the holder's clock runs 0.502 % slow and the others 0.502 % fast
+//	Margin:  905ms or less for "mail" if the holder's clock runs 0.502 % slow and the others 0.502 % fast
 //	         not measured for "export": no other client got in while the holder was cut off
 //
 // Work is complete if each of its measurements has given a margin. All complete work shares one line, which has the least
@@ -58,7 +58,7 @@ const unmarked = "the code marks no work with p.Critical or p.Resource"
 func (row marginRow) lines() (r prose.Remarks) {
 	var lines []marginLine
 	if m := leastCompleteMargin(row.plan); m != nil {
-		lines = append(lines, marginLine{m.Is, leastFound(m) + conditions(row.plan, m) + row.caveats(m)})
+		lines = append(lines, marginLine{m.Is, marginText(row.plan, m) + row.caveats(m)})
 	}
 	for _, work := range distinct(withoutMargin(row.plan), nameOf) {
 		lines = append(lines, row.linesOfIncomplete(work)...)
@@ -103,7 +103,7 @@ func (row marginRow) linesOfIncomplete(work string) (lines []marginLine) {
 		return []marginLine{{worst.Margin.Is, fmt.Sprintf(format, work, reasons[0], worst.Margin.Rounded())}}
 
 	case state.hasFigure() && worst.Margin != nil: // such as a gap that differs from seed to seed
-		text := leastFound(worst.Margin) + conditions(row.plan, worst.Margin) + ". The measurement is incomplete" + reasons[0]
+		text := marginText(row.plan, worst.Margin) + ". The measurement is incomplete" + reasons[0]
 		return []marginLine{{worst.Margin.Is, text}}
 	}
 	for _, reason := range reasons {

@@ -18,28 +18,20 @@ import (
 // A drift margin holds only for the clocks and the faults with which the search has measured it. This file words one margin
 // together with those conditions, which it reads from the scenario of the measurement:
 //
-//	905ms at most for "export" if the holder's clock runs 0.502 % slow and the others 0.502 % fast
+//	905ms or less for "export" if the holder's clock runs 0.502 % slow and the others 0.502 % fast
 
-// marginText returns a margin with its conditions.
+// marginText returns a margin with its conditions. It names the work only if the plan has other work too.
 func marginText(plan *searchplan.Plan, m *searchplan.Margin) string {
-	return figure(m) + conditions(plan, m)
-}
-
-// conditions follow the figure of a margin. They name the work only if the plan has other work too.
-func conditions(plan *searchplan.Plan, m *searchplan.Margin) string {
 	isOtherWork := func(e *searchplan.Entry) bool {
 		return e.IsVariant || target.NamePattern(e.Name) != target.NamePattern(m.Work)
 	}
 	work := prose.If(slices.ContainsFunc(measurementsOf(plan), isOtherWork), fmt.Sprintf(" for %q", m.Work))
 	ttl := prose.If(m.DrawnTTL > 0, fmt.Sprintf(" with a TTL of %v, the worst that the code was seen to use,", m.DrawnTTL))
-	return fmt.Sprintf("%s%s %s", work, ttl, clockConditions(m, plan.HasSkew)+faultConditions(m))
+	return fmt.Sprintf("%s%s%s %s", figure(m), work, ttl, clockConditions(m, plan.HasSkew)+faultConditions(m))
 }
 
 // figure words a margin. A search finds only some of the gaps between a holder and its rival, so the true margin may be less.
-func figure(m *searchplan.Margin) string { return fmt.Sprint(m.Rounded(), " at most") }
-
-// leastFound is the figure in a pass, where "at most" could be taken for the limit of a risk.
-func leastFound(m *searchplan.Margin) string { return fmt.Sprint(m.Rounded(), " (the least found)") }
+func figure(m *searchplan.Margin) string { return fmt.Sprint(m.Rounded(), " or less") }
 
 // clockConditions compares the holder's clock with the others. HasSkew says that the space limits how far they get apart.
 func clockConditions(m *searchplan.Margin, hasSkew bool) string {

@@ -45,8 +45,8 @@ func driftWarnings(work workTable, minMargin *clock.Duration) (w Warnings) {
 	for _, r := range work.rows {
 		for _, e := range r.measurements {
 			if m := e.Margin; stateOf(e) == hasMargin && m != nil && m.UntriedDrift > 0 && afterDrift(m) < needed {
-				w.addAbout(r.name, true, rules.UntriedDrift, "The work %q seems to have a drift margin of %v%s",
-					e.Name, m.Rounded(), untriedDriftCaveat(m))
+				w.addAbout(r.name, true, rules.UntriedDrift, "The work %q seems to have a drift margin of %s%s",
+					e.Name, figure(m), untriedDriftCaveat(m))
 				break
 			}
 		}

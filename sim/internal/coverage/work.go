@@ -1,7 +1,6 @@
 package coverage
 
 import (
-	"fmt"
 	"slices"
 
 	"driftlock/sim/internal/base/prose"
@@ -13,7 +12,7 @@ import (
 // The negative control takes the lock away, and expects the test to fail. The measurement of the drift margin cuts the holder
 // off, and times the gap until a rival starts. This file gives each piece of marked work a row with the results of both:
 //
-//	Work:    "export": reached in 98 runs; noticed by the control; margin 100ms
+//	Work:    "export": reached in 98 runs; noticed by the control; margin 100ms or less
 //
 // The search may measure one piece of work several times, such as before and after a renewal. The row shows the worst of
 // those measurements. work_warnings.go warns of what a row lacks.
@@ -133,5 +132,5 @@ func (r *workRow) marginColumn() string {
 	case r.margin == hasMargin && r.worst.Reason == searchplan.OutOfRuns:
 		return "margin not measured"
 	}
-	return fmt.Sprint("margin ", r.worst.Margin.Rounded())
+	return "margin " + figure(r.worst.Margin)
 }

@@ -38,10 +38,10 @@ func (m Margin) String() string {
 	if m.Value == nil {
 		return fmt.Sprintf("%s: not measured: %s", m.Work, m.Reason)
 	}
-	return m.Work + ": " + atMost(m.Value)
+	return m.Work + ": " + orLess(m.Value)
 }
 
-func atMost(gap *clock.Duration) string { return gap.String() + " at most" }
+func orLess(gap *clock.Duration) string { return gap.String() + " or less" }
 
 func (c *Cell) isIncomplete() bool {
 	return slices.ContainsFunc(c.Margins, func(m Margin) bool { return m.AtMost || m.Value == nil })
@@ -51,7 +51,7 @@ func (c *Cell) measuredMargin() string {
 	if c.WorstMargin == nil {
 		return "?"
 	}
-	return atMost(c.WorstMargin)
+	return orLess(c.WorstMargin)
 }
 
 // writeMargins writes the cells of a grid OfMargins.

@@ -44,7 +44,7 @@ func marginPlots(g *grid.Grid) (plots []plot) {
 			others += ", " + axis.Name + " " + panel[0].At[axis.Name].Text
 		}
 		rows := slices.Collect(slices.Chunk(panel, len(first.Values)))
-		plots = append(plots, curves("Drift margin, at most"+others, first, second, rows))
+		plots = append(plots, curves("Drift margin: as plotted or less"+others, first, second, rows))
 		if second.Name != "" {
 			plots = append(plots, boundary("Where the margin is zero"+others, first, second, rows))
 		}

@@ -332,7 +332,7 @@ func TestMinMarginFailsOnUpperBound(t *testing.T) {
 	c.Plan = &searchplan.Plan{Entries: []*searchplan.Entry{entry}}
 	c.MinMargin = new(2 * second)
 	got := fmt.Sprint(c.MarginError())
-	for _, want := range []string{"is 1s at most", "at least 1.1s earlier"} {
+	for _, want := range []string{"is 1s or less", "at least 1.1s earlier"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("want %q in: %s", want, got)
 		}
@@ -343,6 +343,6 @@ func TestIncompleteMeasurementShowsItsFigureAndCure(t *testing.T) {
 	m := &searchplan.Margin{Work: "export", Is: -11 * second, Lease: 10 * second, Unfenced: true, In: scenario.Plain(2, 1)}
 	entry := &searchplan.Entry{Subject: searchplan.Work, Name: m.Work, State: searchplan.Skipped, Reason: searchplan.NoDeadline, Margin: m}
 	c := coverage.Coverage{Plan: &searchplan.Plan{Entries: []*searchplan.Entry{entry}}}
-	says(t, c.Summary("test"), `Margin: -11s \(the least found\) .* is incomplete: the holder was not seen`, "!not measured")
+	says(t, c.Summary("test"), `Margin: -11s or less .* is incomplete: the holder was not seen`, "!not measured")
 	says(t, c.Warnings().String(), "To fix it, end the work at a deadline")
 }

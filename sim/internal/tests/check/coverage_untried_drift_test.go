@@ -81,6 +81,6 @@ func TestUntriedDriftOfSlowRequests(t *testing.T) {
 		if _, err := s.Margins(func() bool { return true }); err != nil {
 			t.Fatal(err)
 		}
-		says(t, summary(s), `Margin: 9\d\dms \(the least found\)`, want)
+		says(t, summary(s), `Margin: 9\d\dms or less`, want)
 	}
 }

@@ -148,7 +148,7 @@ func TestActionThatStopsWorkingFails(t *testing.T) {
 func TestSlowRecoveryIsNoStop(t *testing.T) {
 	onMachines(t)
 	users := shopUsers(asksFor("count"))
-	firstRuns(t, 30, durable(), breaker(10*time.Minute), users...).hasNoFailedRun(t, `answered again: "count"`)
+	firstRuns(t, 30, durable(), breaker(10*time.Minute), users...).hasNoFailedRun(t, `"count" worked again`)
 	firstRuns(t, 30, durable(), breaker(time.Hour*1000), users...).fails(t, "stops-working", "503")
 }
 

@@ -206,7 +206,7 @@ func TestExactClocksLoseNothingToPackageTime(t *testing.T) {
 	t.Parallel()
 	work := generatedLease{ttl: leaseTTL, allowance: time.Second}.work
 	sp := sim.Service().Calm().With("partition").With("pause")
-	check(t, sp, 0, work).passes(t, `Margin: 1(\.001)?s \(the least found\) with exact clocks`, "!a deadline that is kept with it has less")
+	check(t, sp, 0, work).passes(t, `Margin: 1(\.001)?s or less with exact clocks`, "!a deadline that is kept with it has less")
 }
 
 // renewsInBackground trusts its grant for 9 s, and each renewal for some time.

@@ -18,9 +18,9 @@ func TestDrawnTTLHasItsLeastMargin(t *testing.T) {
 		validity func(ttl time.Duration) time.Duration
 		want     string
 	}{
-		"a share":          {func(ttl time.Duration) time.Duration { return ttl - ttl/50 }, `Margin: (79|8\d)ms \(the least found\) with a TTL of 8(\.0\d*)?s`},
-		"a fixed reserve":  {func(ttl time.Duration) time.Duration { return ttl - time.Second }, `Margin: 88\dms \(the least found\) with a TTL of 11\.9\d*s`},
-		"a fixed validity": {func(time.Duration) time.Duration { return 7 * time.Second }, `Margin: 9\d\dms \(the least found\) with a TTL of 8(\.0\d*)?s`},
+		"a share":          {func(ttl time.Duration) time.Duration { return ttl - ttl/50 }, `Margin: (79|8\d)ms or less with a TTL of 8(\.0\d*)?s`},
+		"a fixed reserve":  {func(ttl time.Duration) time.Duration { return ttl - time.Second }, `Margin: 88\dms or less with a TTL of 11\.9\d*s`},
+		"a fixed validity": {func(time.Duration) time.Duration { return 7 * time.Second }, `Margin: 9\d\dms or less with a TTL of 8(\.0\d*)?s`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := search.New(newJudge(t, func(p *sim.Process) {

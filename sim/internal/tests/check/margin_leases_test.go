@@ -96,7 +96,7 @@ func (l lease) work(p *sim.Process) {
 func TestMarginIsTheArithmetic(t *testing.T) {
 	machines.Thorough(t)
 	t.Parallel()
-	const clocks = ` at most if the holder's clock runs 0.502 % slow and the others 0.502 % fast`
+	const clocks = ` or less if the holder's clock runs 0.502 % slow and the others 0.502 % fast`
 	for name, l := range map[string]lease{
 		"section":  {allowance: 300 * time.Millisecond},
 		"write":    {allowance: 300 * time.Millisecond, writes: true},
@@ -191,7 +191,7 @@ func TestEachLeaseIsMeasured(t *testing.T) {
 		p.Go(lease{name: "-a", allowance: time.Second}.work)
 		p.Sleep(time.Second)
 		lease{name: "-b", allowance: 300 * time.Millisecond}.work(p)
-	}).passes(t, `Margin: (199|20[0-3])ms \(the least found\) for "work-b"`)
+	}).passes(t, `Margin: (199|20[0-3])ms or less for "work-b"`)
 }
 
 // Clocks that use up the buffer of the lease would be unfair to the other key, and so excuse the collision.
@@ -313,7 +313,7 @@ func TestMarginIsNotTooLarge(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c.want(check(t, sim.Service(), 20, c.work, simtest.MinMargin(0)), t, "the drift margin is "+c.margin+" at most")
+			c.want(check(t, sim.Service(), 20, c.work, simtest.MinMargin(0)), t, "the drift margin is "+c.margin+" or less")
 		})
 	}
 }

@@ -77,7 +77,7 @@ func TestMarginCountsARequestThatIgnoresTheDeadline(t *testing.T) {
 		{ttl: ttl, pages: 4, renews: true}:                 untilTimeout,
 	} {
 		t.Run(fmt.Sprint(w.pages, " pages, naps of ", w.nap, ", renewed ", w.renews), func(t *testing.T) {
-			check(t, sim.Service(), 0, w.run).passes(t, "Margin: "+margin+` \(the least found\)`)
+			check(t, sim.Service(), 0, w.run).passes(t, "Margin: "+margin+` or less`)
 		})
 	}
 }
@@ -260,5 +260,5 @@ func TestMarginOfARenewalThatFollowsItsGrant(t *testing.T) {
 	thorough(t)
 	s := search.New(newJudge(t, renewsAtOnce), space.Space(sim.Service()), search.Config{})
 	s.Measure(func() bool { return true })
-	result{text: s.Coverage.Brief("test")}.hasNoFailedRun(t, `Margin: -1\.1\d+s \(the least found\)`)
+	result{text: s.Coverage.Brief("test")}.hasNoFailedRun(t, `Margin: -1\.1\d+s or less`)
 }

@@ -155,7 +155,7 @@ func TestSleepsAroundTickAndCheck(t *testing.T) {
 				t.Run(fmt.Sprintf("%s, section=%v, fromReply=%v", steps, section, fromReply), func(t *testing.T) {
 					s := newSearch(t, sim.Service(), job.run)
 					finish(t, s, 0).hasNoFailedRun(t) // without a section the job only writes, which is no evidence
-					says(t, summary(s), `Margin: `+margin+` \(the least found\)`)
+					says(t, summary(s), `Margin: `+margin+` or less`)
 				})
 			}
 		}

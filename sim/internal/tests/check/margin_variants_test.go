@@ -54,7 +54,7 @@ func TestFifthNameIsMeasured(t *testing.T) {
 		}
 	}
 	s.Coverage.MinMargin = new(second / 2)
-	says(t, fmt.Sprint(s.Coverage.MarginError()), `the drift margin is .*15\dms at most for "job-5"`)
+	says(t, fmt.Sprint(s.Coverage.MarginError()), `the drift margin is .*15\dms or less for "job-5"`)
 }
 
 func TestVariantsBeyondTheCapAreCounted(t *testing.T) {
@@ -129,8 +129,8 @@ func TestNumberedWorkWithOtherSettings(t *testing.T) {
 		}
 	}
 	sp := sim.Service().TTL(3 * leaseTTL)
-	check(t, sp, 0, jobs(1, leaseTTL, 90*time.Millisecond)).fails(t, `drift margin is -(9|10)ms at most for "job-1"`)
-	check(t, sp, 0, jobs(4, 3*leaseTTL, 200*time.Millisecond)).fails(t, `drift margin is -(99|100)ms at most for "job-4"`)
+	check(t, sp, 0, jobs(1, leaseTTL, 90*time.Millisecond)).fails(t, `drift margin is -(9|10)ms or less for "job-1"`)
+	check(t, sp, 0, jobs(4, 3*leaseTTL, 200*time.Millisecond)).fails(t, `drift margin is -(99|100)ms or less for "job-4"`)
 }
 
 func holdFor(p *sim.Process, name string, ttl, trusted time.Duration) {

@@ -241,7 +241,7 @@ func TestMarginOfEachKindOfHolder(t *testing.T) {
 				time.Sleep(200 * time.Millisecond)
 			}
 		}},
-		"draws up to 2 s more for its TTL": {want: `Margin: 9[0-4]\dms \(the least found\) with a TTL of 10\.0\d*s`, work: func(p *sim.Process) {
+		"draws up to 2 s more for its TTL": {want: `Margin: 9[0-4]\dms or less with a TTL of 10\.0\d*s`, work: func(p *sim.Process) {
 			deadline, ttl := time.Now().Add(9*time.Second), 10*time.Second+rand.N(2*time.Second)
 			if simredis.Client(p, "A").SetNX(p.Context(), "job", p.Name(), ttl).Val() {
 				worksUntil(p, deadline)
@@ -332,7 +332,7 @@ func TestWorkIsToldApartByItsLines(t *testing.T) {
 	check(t, sim.Service(), 20, func(p *sim.Process) {
 		hold(p, "job-1", time.Second)
 		hold(p, "job-2", 110*time.Millisecond)
-	}, demand).isRejected(t, `the drift margin is 1\dms at most for "job-2"`)
+	}, demand).isRejected(t, `the drift margin is 1\dms or less for "job-2"`)
 	check(t, sim.Service(), 20, func(p *sim.Process) {
 		hold(p, "job-1", time.Second)
 		p.Critical("job-2")()

@@ -315,7 +315,7 @@ func TestMarginOfVotersThatCountTicks(t *testing.T) {
 	sp := l.space(3).Drift(clock.Percent)
 	check(t, sp, 10, l.work).passes(t, `The shortest promise was for 3(\.0\d+)?s, so the margin may be (9\d\dms|1s) less`)
 	l.reportsShortest = true // as docs/peers.md advises
-	check(t, sp, 10, l.work).passes(t, `Margin: 41(\.\d)?ms \(the least found\)`, "!shortest promise")
+	check(t, sp, 10, l.work).passes(t, `Margin: 41(\.\d)?ms or less`, "!shortest promise")
 }
 
 func TestMarginSaysThatSkewEndsTheDrift(t *testing.T) {
@@ -389,7 +389,7 @@ func TestCorrectVotedLeasePasses(t *testing.T) {
 	for name, l := range map[string]votedLease{"renewed": renewed, "one term at a time": single} {
 		t.Run(name, func(t *testing.T) {
 			thorough(t)
-			check(t, l.space(3), 20, l.work).passes(t, `Margin: 60.3ms \(the least found\).* calculated from p.Promises`, "!Package time")
+			check(t, l.space(3), 20, l.work).passes(t, `Margin: 60.3ms or less.* calculated from p.Promises`, "!Package time")
 		})
 	}
 }
