@@ -39,6 +39,24 @@ func TestNewServerRefusesAFaultThatItWouldIgnore(t *testing.T) {
 	}
 }
 
+func TestUnknownWordPanics(t *testing.T) {
+	for want, call := range map[string]func(){
+		`Persistence "aof"`:  func() { NewServer(Config{Persistence: "aof"}, clock.Rate{}) },
+		`Persistence "rdb"`:  func() { NewServer(Config{Persistence: Always}, clock.Rate{}).Restart(1, 0, "rdb") },
+		`Expiry "lazy"`:      func() { NewServer(Config{Expiry: "lazy"}, clock.Rate{}) },
+		`QuarantineOn "utc"`: func() { NewServer(Config{QuarantineOn: "utc"}, clock.Rate{}) },
+	} {
+		t.Run(want, func(t *testing.T) {
+			defer func() {
+				if message, _ := recover().(string); !strings.Contains(message, want) {
+					t.Errorf("got the panic %q", message)
+				}
+			}()
+			call()
+		})
+	}
+}
+
 // A fake transport over these servers should not have to build a Redis client.
 func TestNodeNeedsNoRedisClient(t *testing.T) {
 	t.Parallel()
