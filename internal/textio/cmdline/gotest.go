@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"runtime"
 	"runtime/debug"
@@ -107,7 +108,12 @@ func (t Test) Command(flags ...string) string {
 }
 
 // WithScenario returns the command that runs the test with one scenario file.
-func (t Test) WithScenario(file string) string { return OnlyScenario(file) + " " + t.Command() }
+func (t Test) WithScenario(file string) string {
+	if !filepath.IsLocal(file) { // Go's test cache doesn't notice the edit of a file outside the module
+		return OnlyScenario(file) + " " + t.Command("-count=1")
+	}
+	return OnlyScenario(file) + " " + t.Command()
+}
 
 // Debugger returns the command that does so in a debugger.
 func (t Test) Debugger(file string) string {

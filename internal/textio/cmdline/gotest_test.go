@@ -13,6 +13,7 @@ func TestCommands(t *testing.T) {
 	for _, c := range []struct{ got, want string }{
 		{plain.Command("-rapid.seed=1"), `go test -run '^TestShip$/^a\.b$' example.com/ship -rapid.seed=1`},
 		{plain.OnMachines(), `go tool replay test -run '^TestShip$/^a\.b$' example.com/ship`},
+		{Test{Name: "T"}.WithScenario("../f.json"), `DRIFTLOCK_SCENARIO=../f.json go test -run '^T$' -count=1`},
 		{machines.WithScenario("my file.json"),
 			`DRIFTLOCK_SCENARIO='my file.json' GOTOOLCHAIN=go1.26.8 go tool replay test -tags sim,slow -run '^TestShip$' .`},
 		{machines.Debugger("f.json"), `(eval "$(GOTOOLCHAIN=go1.26.8 go tool replay test --env)"; ` +
