@@ -1,11 +1,13 @@
 package coverage
 
 import (
+	"errors"
 	"slices"
 
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/outcome"
+	"driftlock/sim/internal/run/rules"
 	"driftlock/sim/scenario"
 )
 
@@ -59,6 +61,22 @@ func MissedCheck(o *outcome.Outcome) *SavedCheck {
 // isRefuted reports whether the search has got to the check for want of which a warning was given.
 func (e *Evidence) isRefuted(w Warning) bool {
 	return slices.ContainsFunc(savedChecks, func(check SavedCheck) bool { return check.Name == w.Unless && check.isCovered(e) })
+}
+
+// UnknownLock returns an error if a saved failure needs a lock, and its run has set a key that may be that lock, but the test
+// has no LockKeys. A fix may replace the lock with another key, such as an idempotency key. So if the file records its
+// LockKeys, only a key that matches them counts.
+func (t Test) UnknownLock(o *outcome.Outcome) error {
+	if !expects(o, scenario.WrongOwner, scenario.StaleWrite) || len(o.Verdict.Leases) > 0 || len(t.Config.LockKeys) > 0 {
+		return nil
+	}
+	e, saved := t.Evidence(o), o.Scenario.CheckedWith.LockKeys
+	for key := range e.Locks.Candidates {
+		if len(saved) == 0 || slices.ContainsFunc(saved, func(pattern string) bool { return rules.Match(pattern, key) }) {
+			return errors.New("it can no longer be checked, because no lock is known. " + e.suggestion())
+		}
+	}
+	return nil
 }
 
 // MissedCall says which aimed fault of the run was not injected, or returns "".

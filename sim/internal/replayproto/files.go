@@ -32,7 +32,7 @@ type Place struct {
 }
 
 var (
-	savedPath    = regexp.MustCompile(`(?s)^(.*)/(testdata/driftlock/((?:Test|Fuzz).*?)(?:\+[^/]+)?\.json)$`)
+	savedPath    = regexp.MustCompile(`(?s)^(.*)/(testdata/driftlock/((?:Test|Fuzz).*?)(?:[+ ][^/]+|\(\d+\))?\.json)$`)
 	testdataPath = regexp.MustCompile(`(?s)^(.*)/(testdata/.*\.json)()$`)
 )
 

@@ -4,6 +4,7 @@ package shop
 import (
 	"flag"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -36,7 +37,23 @@ func TestStock(t *testing.T) {
 	if is("SKIPS") {
 		t.Skip()
 	}
-	simtest.Check(t, space, sells)
+	if !is("MOVED") {
+		simtest.Check(t, space, sells)
+	}
+	for _, row := range strings.Fields(os.Getenv("ROWS")) {
+		t.Run(row, func(t *testing.T) {
+			switch row {
+			case "good":
+				simtest.Check(t, space, func(p *sim.Process) { p.Sleep(time.Second) })
+			case "other":
+				simtest.Check(t, space, func(p *sim.Process) { p.Fatalf("another bug") })
+			case "property":
+				simtest.Property(t, func(rt *rapid.T) { simtest.Run(t, rt, simtest.Scenarios(space).Draw(rt, "scenario"), sells) })
+			default:
+				simtest.Check(t, space, sells)
+			}
+		})
+	}
 }
 
 func TestStockRegression(t *testing.T) { simtest.Replay(t, "testdata/driftlock/TestStock.json", sells) }
