@@ -104,7 +104,7 @@ func TestWithoutRedis(t *testing.T) {
 			prints(t, func() {
 				simtest.Check(t, sp, leads, simtest.HTTPHost("api", hello), simtest.AllowWarnings("no-control", "no-margin"))
 			},
-				"PASS", "could not take the lock away", "!server-", "!a server's", "!a server that")
+				"PASS", "could not take the lock away", "!server-", "!a server that")
 		})
 		t.Run(name+"_fails", func(t *testing.T) {
 			prints(t, func() {

@@ -53,7 +53,7 @@ const (
 
 	afterEnoughRuns       condition = 1 << iota
 	afterEnoughRunsOfTest           // the cell of a sweep may have fewer
-	afterMoreRuns                   // Check first draws enough runs, but a fixed scenario or a short search is judged as it is
+	afterMoreRuns                   // Check goes on to EnoughRuns, but the reason also counts if there can be no more runs
 	withoutControl
 	inSweeps
 )

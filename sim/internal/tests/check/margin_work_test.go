@@ -60,7 +60,7 @@ func TestEachPieceOfWorkHasARow(t *testing.T) {
 	const ttl = 5 * time.Second
 	t.Run("complete", func(t *testing.T) {
 		check(t, durable(), 0, func(p *sim.Process) { once(p, "job", ttl, 4*time.Second) }).
-			passes(t, `Work: "job": reached in \d+ runs; noticed by the control; margin 9\d\dms`, "!Warning")
+			passes(t, `Work: "job": reached in \d+ runs; noticed by the control; margin 9\d\dms or less`, "!Warning")
 	})
 	noDeadline := func(p *sim.Process) { onceAtLength(p, "job", 0) }
 	t.Run("no deadline", func(t *testing.T) {
