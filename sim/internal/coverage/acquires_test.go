@@ -35,6 +35,7 @@ func TestJobOfATickIsNotCutShort(t *testing.T) {
 		_, _ = redlock.OncePerTick(p.Context(), p.Lock(), "digest", time.Hour, func(context.Context, redlock.Token) error {
 			return p.Sleep(time.Second)
 		})
+		_ = p.Sleep(time.Hour) // until the next tick
 	})
 	if covered.Grants != 2 || covered.CutShort != 0 {
 		t.Errorf("%d grants, and %d runs were cut short", covered.Grants, covered.CutShort)
