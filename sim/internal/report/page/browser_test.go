@@ -29,10 +29,13 @@ func TestInBrowser(t *testing.T) {
 			p.Sleep(time.Second)
 		}))
 		pages["/lost-update"] = lostUpdatePage(t)
+		const tenant = "tenant:0b836fa0-5f0e-4c1b-9d57-3e1c2a7b8f64:"
+		pages["/keys"], _ = render(t, severalKeysScenario(tenant+"orders", tenant+"stock"))
+		pages["/similar-keys"], _ = render(t, severalKeysScenario(tenant+"1:"+tenant, tenant+"2:"+tenant))
 		for i, file := range files {
 			name := strings.TrimSuffix(filepath.Base(file), ".json")
 			var b strings.Builder
-			if err := write(t, &b, name, Options{AtCommand: "replay --at "}, nil); err != nil {
+			if err := write(t, &b, name, Options{AtCommand: "replay --at ", SavedCommand: "replay run " + SavedFile}, nil); err != nil {
 				t.Fatal(err)
 			}
 			pages["/"+name] = b.String()

@@ -67,3 +67,29 @@ func TestOnlyLeasesWithKeysKeepOthersOut(t *testing.T) {
 		}
 	}
 }
+
+// severalKeysScenario has two holders of the first key. A third client holds the second key beyond the end of the chart.
+func severalKeysScenario(first, second string) scenario.Scenario {
+	sc := scenario.Plain(3, 1)
+	for i, key := range []string{first, first, second} {
+		sc.Clients[i].Repeat = 0
+		sc.Clients[i].Steps = []scenario.Step{
+			{Do: "sleep", For: []clock.Duration{1e9, 2e9, 6e9}[i]}, {Do: "acquire", Key: key}, {Do: "sleep", For: 2e9},
+		}
+	}
+	sc.Faults = []scenario.Fault{{Kind: "flush", On: "A", At: 1.5e9}}
+	return sc
+}
+
+func TestLeaseIsMarkedIfTheChartCutsIt(t *testing.T) {
+	t.Parallel()
+	_, c := render(t, severalKeysScenario("orders", "stock"))
+	if len(c.Leases) != 3 {
+		t.Fatalf("the leases are %+v", c.Leases)
+	}
+	for _, l := range c.Leases {
+		if isCut := l.Key == "stock"; (l.To > c.End) != isCut || (l.Exclusive > c.End) != isCut {
+			t.Errorf("the chart ends at %d, and has the lease %+v", c.End, l)
+		}
+	}
+}

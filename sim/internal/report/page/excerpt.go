@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 
 	"driftlock/sim/internal/history"
@@ -99,11 +100,13 @@ func excerpt[T any](b *builder, what string, items []T, n int, distance func(*T)
 
 // stepsAround returns n steps around an instant. Most are before it, where its causes are.
 func stepsAround(h *history.History, at int64, n int) (first, last int) {
-	before, _ := slices.BinarySearchFunc(h.All, at, func(e history.Event, at int64) int {
-		return cmp.Compare(e.At, at)
-	})
-	last = min(max(before+n/4, n), h.Len())
+	last = min(max(stepsBefore(h, at)+n/4, n), h.Len())
 	return max(1, last-n+1), last
+}
+
+// stepsBefore returns how many steps are earlier than an instant.
+func stepsBefore(h *history.History, at int64) int {
+	return sort.Search(h.Len(), func(i int) bool { return h.All[i].At >= at })
 }
 
 // clip shortens a text of the run, such as a log line, which may have any length.

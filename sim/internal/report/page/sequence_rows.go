@@ -255,6 +255,7 @@ func (s *sequencer) openNotes() {
 // finish fills in the times, the positions and the stopped lanes. It does so last, for only those rows that the page
 // includes.
 func (s *sequencer) finish(stretches []stretch) {
+	above := position{At: -1}
 	for _, stretch := range stretches {
 		before := ""
 		for i := range stretch.Rows {
@@ -265,26 +266,30 @@ func (s *sequencer) finish(stretches []stretch) {
 			if r.Shape == note && r.From != noLane {
 				r.Machine = s.names[r.From]
 			}
-			r.Position = s.positionOf(r.at)
-			if r.Number > 0 {
-				r.Position = position{r.Number, s.h.Event(r.Number).At}
-			}
+			r.Position = s.positionOf(r.at, above)
+			above = r.Position
 			r.Text, r.Reply, r.Stopped = clip(r.Text), clip(r.Reply), s.stoppedAt(r.at.At)
 		}
 	}
 }
 
-// positionOf returns the step of an instant, or a time if no step was taken then. The state at a time has all the steps of that
-// time. So a row that comes before them gets the nanosecond before.
-func (s *sequencer) positionOf(at callinfo.Instant) position {
+// positionOf returns the position whose state a row shows, which is never earlier than that of the row above. For a request, it
+// is where the request takes effect, and not the step that has sent it.
+//
+// The state at a time includes all the steps of that time. So a row that comes before those steps gets the nanosecond before,
+// as does a log line after a sleep. A fault has not begun by then, so it gets the first of the steps instead.
+func (s *sequencer) positionOf(at callinfo.Instant, above position) position {
 	isTakenThen := func(step int) bool { return 0 < step && step <= s.h.Len() && s.h.Event(step).At == at.At }
+	first := stepsBefore(s.h, at.At) + 1
 	switch {
 	case isTakenThen(at.Step):
 		return position{at.Step, at.At}
-	case at.Step > 0 && isTakenThen(at.Step+1):
-		return position{At: at.At - 1}
+	case at.Step > first || !isTakenThen(first):
+		return position{At: at.At}
+	case at.Step == 0 || above.At == at.At:
+		return position{first, at.At}
 	}
-	return position{At: at.At}
+	return position{At: at.At - 1}
 }
 
 // stoppedAt returns the lanes that are paused or down at an instant, and not just from then on.

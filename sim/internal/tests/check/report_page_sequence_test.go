@@ -3,6 +3,8 @@ package check_test
 import (
 	"net/http"
 	"regexp"
+	"sort"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -17,6 +19,7 @@ import (
 	"driftlock/sim/internal/report"
 	"driftlock/sim/internal/report/page"
 	"driftlock/sim/internal/run/world"
+	"driftlock/sim/network"
 	"driftlock/sim/scenario"
 	"driftlock/sim/simredis"
 	"driftlock/sim/simtest"
@@ -151,6 +154,41 @@ func TestLogHasTheStateBeforeTheNextRequest(t *testing.T) {
 		simredis.Client(p, "A").Set(p.Context(), "seat", "mine", 0)
 	}).Try(scenario.Plain(1, 1), judge.How{Inspect: true})
 	says(t, pageOf(t, o), `data-step="0" data-at="999999999">.*c1 logs: booking`)
+}
+
+var positionOfRow = regexp.MustCompile(`data-step="(\d+)" data-at="(-?\d+)">.*`)
+
+func TestStatesFollowTheOrderOfRows(t *testing.T) {
+	t.Parallel()
+	j, scenarios := newJudge(t, func(p *sim.Process) {
+		(*world.Process)(p).Log("starting")
+		numberedCalls(p)
+	}), simtest.Scenarios(sim.Service().Durable().TTL(time.Second))
+	for seed := range 10 {
+		sc := scenarios.Example(seed)
+		if seed%2 == 0 { // without latency, an instant has many steps
+			sc = scenario.Plain(2, 1)
+			sc.Network = network.Config{}
+			sc.Faults = []scenario.Fault{{Kind: "pause", On: "A", At: clock.Duration(seed) * 1e6, For: 1e9}}
+		}
+		o := j.Try(sc, judge.How{Inspect: true})
+		rows := positionOfRow.FindAllStringSubmatch(pageOf(t, o), -1)
+		if len(rows) < 20 {
+			t.Fatalf("seed %d has only %d rows", seed, len(rows))
+		}
+		aboveStep, aboveAt := 0, int64(0)
+		for _, row := range rows {
+			step, _ := strconv.Atoi(row[1]) // the pattern matches only numbers
+			at, _ := strconv.ParseInt(row[2], 10, 64)
+			if step == 0 { // a time includes all its steps
+				step = sort.Search(o.History.Len(), func(i int) bool { return o.History.All[i].At > at })
+			}
+			if step < aboveStep || at < aboveAt {
+				t.Fatalf("seed %d: the state of step %d, at %d, is followed by that of %s", seed, aboveStep, aboveAt, row[0])
+			}
+			aboveStep, aboveAt = step, at
+		}
+	}
 }
 
 func TestLongSequenceKeepsWhatMatters(t *testing.T) {

@@ -77,7 +77,7 @@ async function show(text, isOriginal) {
     for (const id of ['headline', 'reasons', 'about', 'scenario', 'hash', 'data']) {
       byId(id).replaceChildren(...page.getElementById(id)?.childNodes ?? []);
     }
-    byId('problem').hidden = true;
+    byId('problem').hidden = byId('saved').hidden = true;
     if (isOriginal) [original, originalPreset] = [shownScenario(), wantedPreset];
     load(!isOriginal);
     updateOutcomes();

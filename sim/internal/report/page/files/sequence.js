@@ -95,7 +95,7 @@ function has(row, word) {
  */
 function goTo(position) {
   const { step, at } = position;
-  const numbered = allRows.find((row) => step > 0 && positionOf(row).step === step && row.querySelector('.step'));
+  const numbered = allRows.find((row) => row.querySelector('.step')?.textContent.trim() === `#${step}`);
   const row = numbered ?? allRows.findLast((row) => {
     const own = positionOf(row);
     return step ? own.step > 0 && own.step <= step : own.at <= at;

@@ -110,6 +110,23 @@ export function zoom(factor, at = chosenTime()) {
   look({ from: fixed - (fixed - view.from) * factor, to: fixed + (view.to - fixed) * factor });
 }
 
+/** Returns the keys that have a chart. A violation without a key is drawn with every key. */
+export function keyNames() {
+  const { leases, keys, violations } = view.run;
+  return new Set([...leases, ...keys, ...violations.filter((x) => x.key)].map((item) => item.key));
+}
+
+/**
+ * Returns the key that a line is about: that of its violation, or else one that its text quotes.
+ * @param {number} index
+ */
+function keyOfLine(index) {
+  const { lines, violations, key } = view.run;
+  const violation = violations.find((x) => x.line === index);
+  if (violation) return violation.key || (violation.subject && key) || undefined;
+  return [view.key, ...keyNames()].find((name) => lines[index].text.includes(JSON.stringify(name)));
+}
+
 /**
  * Chooses a line of the trace, if there is such a one, and brings it into sight.
  * @param {number} index
@@ -118,7 +135,7 @@ export function select(index) {
   const line = view.run.lines[index];
   if (!line) return;
   const granted = view.run.leases.find((l) => line.kind === 'granted' && l.lane === line.lane && l.from === line.at);
-  view.key = granted?.key ?? view.key;
+  view.key = granted?.key ?? keyOfLine(index) ?? view.key;
   moveCursor(index, undefined, granted);
 }
 

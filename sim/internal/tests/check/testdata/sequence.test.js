@@ -20,7 +20,7 @@ export default async function (open) {
     const [chosen, frame] = [page.box('.chosen.failure'), page.box('#sequence')];
     page.check(frame.top < chosen.top && chosen.bottom <= frame.bottom, 'the fifth mark is the failure, and in sight');
     await page.until(() => page.one('#state').ariaBusy === 'false');
-    const step = page.text('.chosen .step').trim().slice(1);
+    const step = page.one('.chosen').getAttribute('data-step');
     page.check(page.text('#state-text').includes(`after step ${step}:`), 'the panel has the state at the chosen row');
 
     page.click('#unfold');
@@ -40,6 +40,8 @@ export default async function (open) {
     page.check(filtered('c2').length > unfiltered.length, 'a filter looks into the folds');
     const write = page.text('.round-trip.write .step').trim();
     page.check(filtered(write).some((text) => text.includes('SET title')), 'a step finds its row');
+    await page.until(() => page.one('#state').ariaBusy === 'false');
+    page.check(page.text('#state-text').includes(`after step ${write.slice(1)}:`), 'and the state at that very step');
     page.check(filtered('nowhere').length === 0, 'an unknown word has no rows');
     page.check(page.all('#matches')[0].textContent.startsWith('0 of'), 'no match is told');
     filtered('9999');

@@ -34,11 +34,16 @@ async function checkCalls(page) {
   check(/Redis: +A +"visits" += "1" +no TTL/.test(text('#state-text')), 'the state has a key that is no lock');
   page.click('.row.round-trip.write');
   await checkState(page);
+  check(/Redis: +A +"visits" += "1"/.test(text('#state-text')), 'the row of a write shows its effect');
+  check(box('.chosen').bottom <= box('#state').top + 1, 'the panel does not cover the chosen row');
   const [, step] = text('.chosen .step').split('#');
+  page.fill('#filter', `#${step}`);
+  await checkState(page);
   const inFlight = new RegExp(`getset.*sent at step ${step?.trim()},`);
   check(inFlight.test(text('#state-text')), 'a call has the step at which it was sent');
   check(text('#state-text').includes('no server has a key'), 'and has not taken effect then');
-  check(box('.chosen').bottom <= box('#state').top + 1, 'the panel does not cover the chosen row');
+  const command = page.one('#saved').getAttribute('data-command') ?? '';
+  check(/scenario\.json .*TestPagesOfTestsInBrowser/.test(command), 'the command for a saved scenario names the test');
 }
 
 /** @param {Page} page */
