@@ -109,9 +109,8 @@ func onlyRefusals(e *Evidence, _ Claim) *Inconclusive {
 			"Raise it with redlock.WithNodeTimeout or the space's Timeouts, or lower the latency.", a.NodeTimeout)}
 	case a.Refusal != "":
 		return &Inconclusive{What: "no lock was granted", Advice: "One of the errors: " + a.Refusal}
-	default:
-		return because(a.WantsLock, "no lock was granted", "No call of Acquire has returned.")
 	}
+	return because(e.Acquires.WantsLock, "no lock was granted", "No call of Acquire has returned.")
 }
 
 func runsTooShort(e *Evidence, claim Claim) *Inconclusive {
