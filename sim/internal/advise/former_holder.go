@@ -47,19 +47,20 @@ func (f formerHolder) aboutPause() string {
 	return prose.If(hasUnfencedWrite && isPaused(f.run, v.Lease.Client, v.Lease.TrustEnds, true), advice)
 }
 
-// aboutRedisCall is for the holder of a redlock that waited for Redis in its critical section when another one entered.
-func (f formerHolder) aboutRedisCall() string {
+// aboutCall is for the holder of a redlock that waited for Redis or a fake in its critical section when another one entered.
+func (f formerHolder) aboutCall() string {
 	section := f.overstayedSection()
-	if section == nil || !f.run.Verdict.UsesRedlock() || f.onlyLockUsesRedis() || !f.waitsForRedis(section) {
+	if section == nil || !f.run.Verdict.UsesRedlock() || f.onlyLockUsesRedis() {
 		return ""
 	}
-	for _, c := range slices.Backward(f.run.History.Calls) {
-		if c.At < f.run.At() && c.IsCommand() && !f.isLockKey(c.Key) && f.run.Scenario.Clients[c.Client].Name == section.Client {
-			if event.IsToFake(&c) {
-				return fmt.Sprintf("pass the context of redlock.Do to %s: %s was still waiting for it", event.NameOf(&c), section.Client)
-			}
-			break
-		}
+	sent := f.unansweredRequest(section)
+	if sent == nil {
+		return ""
+	}
+	if call := f.run.History.CallOf(sent); call != nil && event.IsToFake(call) {
+		const advice = "give %s a context that ends with the lock, such as that of redlock.Do: %s was still waiting for it"
+		hasGivenUp := call.Trip.Failed.Happened() && call.Trip.Failed.At < f.run.At()
+		return prose.If(!hasGivenUp, fmt.Sprintf(advice, event.NameOf(call), section.Client))
 	}
 	return "give each call of go-redis a timeout from token.Remaining(), and set ContextTimeoutEnabled: " +
 		section.Client + " was still waiting for Redis. The context of redlock.Do has no deadline, so it ends no such call"
@@ -112,18 +113,21 @@ func (f formerHolder) isLockKey(key string) bool {
 	return slices.ContainsFunc(f.run.Verdict.Leases, func(l invariants.Lease) bool { return l.Key == key && !l.Inferred() })
 }
 
-// waitsForRedis reports whether the client's last message in a section was a command without a reply. It reads messages and
-// not calls, because go-redis may still be connecting.
-func (f formerHolder) waitsForRedis(section *invariants.Lease) (isWaiting bool) {
+// unansweredRequest returns the client's last message in a section if that is a request without a reply, or else nil. It
+// reads messages and not calls, because go-redis may still be connecting.
+func (f formerHolder) unansweredRequest(section *invariants.Lease) (sent *history.Event) {
 	for i := range f.run.History.All {
 		e := &f.run.History.All[i]
 		isInSection := section.Granted <= e.At && e.At < f.run.At()
-		isMessage := e.Op == lockop.OpCommand && (e.Kind == history.Sent || e.Kind == history.Received)
-		if isInSection && isMessage && f.run.Scenario.Clients[e.Client].Name == section.Client {
-			isWaiting = e.Kind == history.Sent
+		switch {
+		case !isInSection || e.Op != lockop.OpCommand || e.Client < 0 || f.run.Scenario.Clients[e.Client].Name != section.Client:
+		case e.Kind == history.Sent:
+			sent = e
+		case e.Kind == history.Received:
+			sent = nil
 		}
 	}
-	return isWaiting
+	return sent
 }
 
 // actsAfter reports whether a client's code ran, or a request of it was executed, between some time and the failure.

@@ -55,6 +55,29 @@ func TestAdviceNamesTheCallOfGoRedisThatOutlastsDo(t *testing.T) {
 	})).fails(t, "two-holders", "!go-redis")
 }
 
+// c1 is cut off while it waits for a fake, so that its lock ends and c2 gets it.
+func TestAdviceNamesTheCallOfAFakeThatOutlastsDo(t *testing.T) {
+	t.Parallel()
+	sc := scenario.Plain(2, 1)
+	sc.Clients[1].Start = second / 10
+	sc.Network.Cuts = []network.Cut{{From: []string{"c1"}, To: []string{"A"}, At: second / 2, For: 20 * second}}
+	migrates := func(isDetached bool, thenSleeps time.Duration) sim.Workload {
+		return func(p *sim.Process) {
+			redlock.Do(p.Context(), p.Lock(), "k", 2*time.Second, func(ctx context.Context, _ redlock.Token) error {
+				defer p.Critical("work")()
+				if isDetached {
+					ctx = p.Context()
+				}
+				p.Sleep(time.Second)
+				sim.Call(ctx, p, "A", "Migrate", func(time.Time) (int, error) { return 1, nil })
+				return p.Sleep(thenSleeps)
+			})
+		}
+	}
+	explained(t, sc, migrates(true, 0)).fails(t, "Try: give Migrate a context that ends with the lock.*: c1 was still waiting", "!go-redis")
+	explained(t, sc, migrates(false, 5*time.Second)).fails(t, "two-holders", "!still waiting", "!go-redis")
+}
+
 // The pause keeps redlock.Do from its first renewal, so the history has none.
 func TestAdviceDoesNotSendAPausedHolderToDo(t *testing.T) {
 	t.Parallel()
