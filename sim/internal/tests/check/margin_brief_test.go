@@ -151,6 +151,24 @@ func TestWorkOfManyRequestsMayBeSlow(t *testing.T) {
 	check(t, sim.Service(), 0, queries(20, 30*time.Second, true), simtest.MinMargin(0)).passes(t, `Margin: 2\.7`)
 }
 
+// Of a lease of 60 s, a slow grant takes up to 5 s, and two slow queries take 30 s. Drift takes a little more.
+func TestPauseOfBriefWorkCountsEachRequest(t *testing.T) {
+	thorough(t)
+	check(t, sim.Service(), 0, func(p *sim.Process) {
+		if !simredis.Client(p, "A").SetNX(p.Context(), "lock", p.Name(), time.Minute).Val() {
+			return
+		}
+		defer p.Critical("work")()
+		for _, query := range []string{"Read", "Post"} {
+			ctx, cancel := clock.WithTimeout(p.Context(), p.Clock(), 15*time.Second)
+			_, err := sim.Call(ctx, p, "A", query, func(time.Time) (int, error) { return 1, nil })
+			if cancel(); err != nil {
+				return
+			}
+		}
+	}).passes(t, `A pause of 24\.5\d*s after a slow reply`)
+}
+
 // rebuildsReport reads a report, makes n queries with a timeout of 2 s each, and then writes the report. If stops is true, it
 // gives up at the lease's deadline. If not, it only checks that the grant has arrived in time.
 func rebuildsReport(n int, stops, isSection bool) sim.Workload {
