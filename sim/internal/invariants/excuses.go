@@ -104,9 +104,9 @@ func (s *suspect) hasProgramEnded() bool {
 	if c.sc.Service == nil && !slices.ContainsFunc(c.clients, comesBack) {
 		return false
 	}
-	return slices.ContainsFunc(c.h.All, func(e history.Event) bool {
+	return slices.ContainsFunc(c.lives, func(e *history.Event) bool {
 		isMeanwhile := s.from <= e.At && e.At <= s.until
-		return isMeanwhile && e.Client == s.client && c.exits(&e)
+		return isMeanwhile && e.Client == s.client && c.exits(e)
 	})
 }
 

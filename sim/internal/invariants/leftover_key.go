@@ -28,14 +28,16 @@ func leftoverKey(c *Checker) {
 		_, longest := nodeTimeouts(c.sc, c.TTLs)
 		return c.delays(longest)
 	})
-	exits := sync.OnceValue(c.clientsThatExit)
+	isLoss := func(e *history.Event) bool { return event.NeverArrives(e) || e.Kind == history.GaveUp }
+	losses := sync.OnceValue(func() traffic { return trafficWhere(c.h, isLoss) })
+	late := sync.OnceValue(func() traffic { return lateAnswers(c) })
 	for i := range c.KeyLifetimes {
 		key := &c.KeyLifetimes[i]
 		for a := range c.attempts.responsibleFor(key) {
 			if key.To-a.finishedAt <= int64(c.sc.Lock.NodeTimeoutFor(0)) {
 				continue // no deadline is earlier than this
 			}
-			u := cleanup{checker: c, attempt: a, key: key, clientExits: exits()[a.Client]}
+			u := cleanup{checker: c, attempt: a, key: key, losses: losses, lateAnswers: late}
 			u.nodeTimeout, u.maxDelay = delays()
 			u.check()
 		}
@@ -50,7 +52,8 @@ type cleanup struct {
 
 	nodeTimeout int64 // how long the node timeout takes on the slowest client clock
 	maxDelay    int64 // the longest time that one message can take
-	clientExits bool  // at some time in the run
+
+	losses, lateAnswers func() traffic // of the whole run
 }
 
 // check reports a violation if the key has outlived its deadline, and nothing excuses that.
@@ -80,9 +83,10 @@ func (u cleanup) deadline() int64 {
 		return scenario.Never
 	}
 	deadline := u.attempt.finishedAt + max(u.nodeTimeout, u.maxDelay) + 2*u.maxDelay
-	if u.clientExits {
+	isExit := func(e *history.Event) bool { return event.IsExit(e) && e.Client == u.attempt.Client }
+	if slices.ContainsFunc(u.checker.lives, isExit) {
 		// A program that has exited can't retry. It is to blame only if this server has always answered it in time.
-		if u.findOutage(0, deadline) >= 0 || u.hadLateAnswer(deadline) {
+		if u.findOutage(0, deadline) >= 0 || u.firstOf(u.lateAnswers(), 0, deadline) >= 0 {
 			return scenario.Never
 		}
 		return deadline
@@ -145,55 +149,43 @@ func (u cleanup) findOutage(from, until int64) int64 {
 	}
 
 	// A message was lost, or the connection timed out.
-	for _, e := range u.traffic(from, until) {
-		if event.NeverArrives(e) || e.Kind == history.GaveUp {
-			return e.At
-		}
+	return u.firstOf(u.losses(), from, until)
+}
+
+func (u cleanup) serverName() string { return u.checker.sc.Nodes[u.key.Node].Name }
+
+// firstOf returns the first time in some traffic between the client and the server, from one instant up to and including
+// another. It returns -1 if there is none.
+func (u cleanup) firstOf(t traffic, from, until int64) int64 {
+	times := t[event.Message{Client: u.attempt.Client, Server: int16(u.key.Node)}]
+	if i, _ := slices.BinarySearch(times, from); i < len(times) && times[i] <= until {
+		return times[i]
 	}
 	return -1
 }
 
-// hadLateAnswer reports whether some answer of the server, up to an instant, took longer than the node timeout. The client
-// may have exited without waiting for it.
-func (u cleanup) hadLateAnswer(until int64) bool {
-	c := u.checker
+// A traffic has the times of some sort of events, in order, for each client and server.
+type traffic map[event.Message][]int64 // the numbers of the messages are 0
+
+func trafficWhere(h *history.History, is func(*history.Event) bool) traffic {
+	t := traffic{}
+	for i := range h.All {
+		if e := &h.All[i]; is(e) {
+			route := event.Message{Client: e.Client, Server: e.Node}
+			t[route] = append(t[route], e.At)
+		}
+	}
+	return t
+}
+
+// lateAnswers returns the answers that took longer than the node timeout. A client may exit without waiting for those.
+func lateAnswers(c *Checker) traffic {
 	shortestTimeout, _ := nodeTimeouts(c.sc, c.TTLs)
-	for _, answer := range u.traffic(0, until) {
+	return trafficWhere(c.h, func(answer *history.Event) bool {
 		if answer.Kind != history.Answered {
-			continue
+			return false
 		}
-		request := c.request(history.Sent, answer)
-		if request == nil {
-			continue
-		}
-		waited := c.clock(int(request.Client)).At(event.Arrival(answer)) - request.Local // on the client's clock
-		if waited >= shortestTimeout {
-			return true
-		}
-	}
-	return false
+		sent := c.request(history.Sent, answer)
+		return sent != nil && c.clock(int(sent.Client)).At(event.Arrival(answer))-sent.Local >= shortestTimeout
+	})
 }
-
-// traffic returns the events between the client and the server, from one instant up to and including another.
-func (u cleanup) traffic(from, until int64) (events []*history.Event) {
-	all := u.checker.h.All
-	for i := u.checker.firstEventAt(from); i < len(all) && all[i].At <= until; i++ {
-		if e := &all[i]; e.Client == u.attempt.Client && int(e.Node) == u.key.Node {
-			events = append(events, e)
-		}
-	}
-	return events
-}
-
-// clientsThatExit returns the clients whose programs exit at some time in the run.
-func (c *Checker) clientsThatExit() map[int16]bool {
-	exits := map[int16]bool{}
-	for i := range c.h.All {
-		if e := &c.h.All[i]; event.IsExit(e) {
-			exits[e.Client] = true
-		}
-	}
-	return exits
-}
-
-func (u cleanup) serverName() string { return u.checker.sc.Nodes[u.key.Node].Name }

@@ -25,14 +25,17 @@ func (in *input) client(e *history.Event) string { return in.sc.Clients[e.Client
 // exits reports whether a client's program ends with an event.
 func (in *input) exits(e *history.Event) bool { return event.EndsProgram(in.sc, e) }
 
-// request returns the event of that kind that is about the same message, or nil.
-func (in *input) request(k history.EventKind, message *history.Event) *history.Event {
-	for i := range in.h.All {
-		if e := &in.h.All[i]; e.Kind == k && event.MessageOf(e) == event.MessageOf(message) {
-			return e
+// request returns the first event of that kind that is about the same message, or nil.
+func (c *Checker) request(k history.EventKind, message *history.Event) *history.Event {
+	if c.messages[k] == nil {
+		c.messages[k] = map[event.Message]*history.Event{}
+		for i := range slices.Backward(c.h.All) {
+			if e := &c.h.All[i]; e.Kind == k {
+				c.messages[k][event.MessageOf(e)] = e
+			}
 		}
 	}
-	return nil
+	return c.messages[k][event.MessageOf(message)]
 }
 
 // The machines of a scenario, with their clocks and the times at which they run.

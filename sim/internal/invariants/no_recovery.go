@@ -94,8 +94,8 @@ func (r recovery) isGone(executed *history.Event) bool {
 		since = sent.At
 	}
 	running := 0 // processes of the client
-	for i := range c.h.All {
-		switch e := &c.h.All[i]; {
+	for _, e := range c.lives {
+		switch {
 		case e.Client != executed.Client || e.At >= r.end:
 		case c.exits(e):
 			if e.At >= since {

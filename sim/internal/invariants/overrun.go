@@ -27,16 +27,13 @@ func overrun(c *Checker) {
 }
 
 // expiredLease returns the last lease of an event's client, if it has run out and the client has no other.
-func expiredLease(c *Checker, e *history.Event) (last *Lease) {
-	for i := range c.Leases {
-		switch l := &c.Leases[i]; {
-		case l.Client != c.client(e) || l.Granted > e.At:
-		case e.At <= max(l.ExclusionEnds, l.TrustEnds):
-			return nil
-		default:
-			last = l
-		}
+func expiredLease(c *Checker, e *history.Event) *Lease {
+	isOwn := func(l *Lease) bool { return l.Client == c.client(e) && l.Granted <= e.At }
+	covers := func(l *Lease) bool { return isOwn(l) && e.At <= max(l.ExclusionEnds, l.TrustEnds) }
+	if lastLease(leasesBetween(c.Leases, e.At, e.At), covers) != nil {
+		return nil
 	}
+	last := lastLease(leasesBetween(c.Leases, 0, e.At), isOwn)
 	if last == nil || !last.RanOut() {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package invariants
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -68,6 +69,9 @@ func lateWrites(c *Checker) {
 		}
 		w.set = leasesOfWriter(c, w.Event)
 		for _, earlier := range slices.Backward(accepted[w.Node]) {
+			if !slices.ContainsFunc(w.set, func(l *Lease) bool { return c.leases.reported[l.lock].Granted <= earlier.At }) {
+				break // no later holder can have written before w had its locks
+			}
 			l, o := overtaken(c, &w, &earlier)
 			if l == nil {
 				continue
@@ -107,7 +111,9 @@ func overtaken(c *Checker, w, earlier *write) (stale, newer *Lease) {
 // leasesOfWriter returns the leases under which a write was sent that a resource has accepted: the last one of its
 // process, and those that were held with it.
 func leasesOfWriter(c *Checker, stored *history.Event) []*Lease {
-	w := c.writes[slices.IndexFunc(c.writes, func(w write) bool { return event.MessageOf(w.Event) == event.MessageOf(stored) })]
+	sent := cmp.Or(c.request(history.Wrote, stored), stored)
+	from, _ := slices.BinarySearchFunc(c.writes, sent.At, func(w write, at int64) int { return cmp.Compare(w.At, at) })
+	w := c.writes[from+slices.IndexFunc(c.writes[from:], func(w write) bool { return w.Event == sent })]
 	leases := c.leases.reported[:w.leases]
 	last := lastLease(leases, func(l *Lease) bool { return event.ProcessOf(&l.grant) == event.ProcessOf(w.Event) })
 	if last == nil {

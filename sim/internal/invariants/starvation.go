@@ -54,14 +54,15 @@ func waitsUntil(c *Checker, wanted int) int64 {
 func waits(c *Checker, wanted *history.Event, from, until, bound int64) {
 	for from < until {
 		held, granted := from, until // until when a client has the lock, and when one gets it
-		for i := range c.leases.reported {
-			switch l := &c.leases.reported[i]; {
-			case l.grant.Key != wanted.Key:
-			case l.Granted > from:
-				granted = min(granted, l.Granted)
-			default:
-				held = max(held, l.TrustEnds)
+		for _, l := range leasesBetween(c.leases.reported, from, until) {
+			if l.grant.Key != wanted.Key {
+				continue
 			}
+			if l.Granted > from {
+				granted = l.Granted
+				break
+			}
+			held = max(held, l.TrustEnds)
 		}
 		if held = max(held, c.clients[wanted.Client].Away.Skip(from)); held > from {
 			from = held // no client can get it, or the client is paused

@@ -35,12 +35,15 @@ func writeWithoutLock(c *Checker) {
 		return
 	}
 	asks := newAskLists(c)
+	all := map[holder][]*write{}
 	for i := range writes {
 		writes[i].findLock(c, asks.before(c, &writes[i]))
+		writer := holder{writes[i].resource(), writes[i].Client}
+		all[writer] = append(all[writer], &writes[i])
 	}
 	for i := range writes {
 		if w := &writes[i]; c.index.leaseDuring(w.Event, w.key) == nil {
-			unlockedWrite{checker: c, write: w, all: writes}.check()
+			unlockedWrite{checker: c, write: w, all: all}.check()
 		}
 	}
 	noteUnjudged(c, writes)
@@ -50,7 +53,7 @@ func writeWithoutLock(c *Checker) {
 type unlockedWrite struct {
 	checker *Checker
 	write   *write
-	all     []write // of the run
+	all     map[holder][]*write // of the run, by resource and client
 }
 
 // check reports the write once, if it is stale under its own key, or under another that its client has held together with that.
@@ -73,16 +76,18 @@ func (u unlockedWrite) check() {
 // reportIfStale compares the write with each lease of a rival, and with that rival's writes to the same resource.
 func (u unlockedWrite) reportIfStale() (isStale bool) {
 	c, w := u.checker, u.write
-	for i := range c.Leases {
-		rival := &c.Leases[i]
+	since := w.At
+	if w.lease != nil {
+		since = w.lease.Granted
+	}
+	leases := leasesBetween(c.Leases, since, w.At)
+	for i := range leases {
+		rival := &leases[i]
 		if !u.isContestedBy(rival) {
 			continue
 		}
-		for j := range u.all {
-			if u.all[j].resource() != w.resource() || u.all[j].Client != rival.grant.Client {
-				continue
-			}
-			other, isUnderKey := u.all[j].under(c, rival.grant.Key)
+		for _, ofRival := range u.all[holder{w.resource(), rival.grant.Client}] {
+			other, isUnderKey := ofRival.under(c, rival.grant.Key)
 			if !isUnderKey || u.isKeptApartFrom(&other) {
 				continue
 			}
@@ -117,7 +122,7 @@ func (u unlockedWrite) isKeptApartFrom(other *write) bool {
 	if w.fenced() && other.token() != w.token() {
 		return true
 	}
-	return slices.ContainsFunc(c.Leases, func(l Lease) bool {
+	return slices.ContainsFunc(leasesBetween(c.Leases, w.At-writeTime, w.At), func(l Lease) bool {
 		return c.index.leaseDuring(w.Event, l.grant.Key) != nil && c.index.leaseDuring(other.Event, l.grant.Key) != nil
 	})
 }
@@ -160,8 +165,7 @@ func (u unlockedWrite) report(other *Lease, how string) {
 	c.report(v, second, "%s wrote to %s at %v, %s. %s", c.client(w.Event), c.h.Text(w.resource()), w.At, lock, how)
 }
 
-// leaseSet returns w.set, which it finds on first use. That takes a search of all leases, and is needed only in a run
-// with a write that lacks its lock.
+// leaseSet returns w.set, which it finds on first use, because only a run with a write that lacks its lock needs it.
 func (w *write) leaseSet(c *Checker) []*Lease {
 	if w.set == nil && w.lease != nil {
 		w.set = heldWith(w.lease, c.Leases, w.At)

@@ -2,7 +2,6 @@ package invariants
 
 import (
 	"math/bits"
-	"sort"
 	"time"
 
 	"driftlock/redlock"
@@ -46,47 +45,29 @@ func checkExtension(c *Checker, e *history.Event, l *Lease) {
 	}
 }
 
+// An extension is what the servers have answered to a call of Extend that has not returned. Each server has one bit.
+type extension struct{ sent, refused uint64 }
+
+// note reads an event whose Op is OpExtend.
+func (x *extension) note(e *history.Event) {
+	switch e.Kind {
+	case history.Asked:
+		*x = extension{}
+	case history.Sent:
+		x.sent |= 1 << e.Node
+	case history.Received:
+		if e.Status == redlock.Gone || e.Status == redlock.Others { // before it was sent: an answer to an earlier extension
+			x.refused |= x.sent & (1 << e.Node)
+		}
+	}
+}
+
 // checkFailedExtension: if so many nodes refused an extension that another client could have the
 // lock, the call must report it as lost.
 func checkFailedExtension(c *Checker, e *history.Event) {
-	sent, refused := uint64(0), uint64(0) // the nodes, one bit each
-	for i := c.sinceLastExtension(e); &c.h.All[i] != e; i++ {
-		x := &c.h.All[i]
-		if x.Kind == history.Unextended && x.Owner == e.Owner {
-			sent, refused = 0, 0 // that call has returned, so its late answers reach no caller
-		}
-		if x.Op != redlock.OpExtend || x.Owner != e.Owner {
-			continue
-		}
-		switch x.Kind {
-		case history.Asked:
-			sent, refused = 0, 0
-		case history.Sent:
-			sent |= 1 << x.Node
-		case history.Received:
-			if x.Status == redlock.Gone || x.Status == redlock.Others { // before it was sent: an answer to an earlier extension
-				refused |= sent & (1 << x.Node)
-			}
-		}
-	}
-	if n := bits.OnesCount64(refused); n >= c.mustBlock() {
+	if n := bits.OnesCount64(c.owners[e.Owner].extension.refused); n >= c.mustBlock() {
 		wrongResult(c, e, "may still hold", ", though %d of %d servers did not have its key", n, len(c.nodes))
 	}
-}
-
-// sinceLastExtension returns the index of the last time that the owner of e has asked for an extension before e's instant, or 0.
-func (c *Checker) sinceLastExtension(e *history.Event) int {
-	for i := c.firstEventAt(e.At) - 1; i > 0; i-- {
-		if x := &c.h.All[i]; x.Kind == history.Asked && x.Op == redlock.OpExtend && x.Owner == e.Owner {
-			return i
-		}
-	}
-	return 0
-}
-
-// firstEventAt returns the index of the first event that is not before an instant.
-func (c *Checker) firstEventAt(at int64) int {
-	return sort.Search(len(c.h.All), func(i int) bool { return c.h.All[i].At >= at })
 }
 
 // checkFence: a client gets the fencing token that the nodes accepted.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"driftlock/clock"
+	"driftlock/redlock"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/history/event"
 	"driftlock/sim/scenario"
@@ -66,6 +67,29 @@ func TestMessageOfLateResultLeavesOutThePause(t *testing.T) {
 		text := violations[i].Text
 		if !strings.Contains(text, "was told at 100ms") || !strings.HasSuffix(text, " 10ms before") {
 			t.Errorf("%s: got %q, want a result at 100ms that is 10ms late", name, text)
+		}
+	}
+}
+
+// Only the refusals that the failed call itself has received show that the lock is lost.
+func TestFailedExtensionIsJudgedByItsOwnAnswers(t *testing.T) {
+	const asked, sent, refused, failed = history.Asked, history.Sent, history.Received, history.Unextended
+	for name, c := range map[string]struct {
+		events []history.EventKind
+		broken int
+	}{
+		"refused":                      {[]history.EventKind{asked, sent, refused, failed}, 1},
+		"refused in an earlier call":   {[]history.EventKind{asked, sent, refused, asked, sent, failed}, 0},
+		"an earlier call's answer":     {[]history.EventKind{asked, sent, failed, asked, refused, sent, failed}, 0},
+		"the next call asks no server": {[]history.EventKind{asked, sent, failed, refused, failed}, 0},
+	} {
+		h := newHistory(1, 1)
+		h.grants(0, 0, "x", 100, 90*milli, 0)
+		for _, kind := range c.events {
+			h.at(milli, history.Event{Kind: kind, Op: redlock.OpExtend, Status: redlock.Gone, Key: h.Number("k"), Owner: h.Number("x")})
+		}
+		if got := len(marginsOf(Check(h.History), scenario.WrongResult)); got != c.broken {
+			t.Errorf("%s: wrong-result broken %d times, want %d", name, got, c.broken)
 		}
 	}
 }
