@@ -223,7 +223,7 @@ func Trace(w io.Writer, h *history.History, v invariants.Verdict, f Filter) erro
 		case f.All && l.Step == 0:
 			_, err = fmt.Fprintf(w, "%-7s%14s  %s\n", "", seconds(l.At, 9), l.Text)
 		case f.All:
-			_, err = fmt.Fprintf(w, "#%-6d%14s  %s\n", l.Step, seconds(l.At, 9), l.Text)
+			_, err = fmt.Fprintf(w, "#%-6d %13s  %s\n", l.Step, seconds(l.At, 9), l.Text)
 		default:
 			err = prose.Para(w, fmt.Sprintf("%10s  ", seconds(l.At, 6)), l.Text)
 		}

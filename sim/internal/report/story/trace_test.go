@@ -77,3 +77,16 @@ func TestTraceHidesAnExtendThatOnlyRepeatsTheLast(t *testing.T) {
 		t.Errorf("the trace had %d extends, and has %d", before, after)
 	}
 }
+
+func TestWholeTraceKeepsAStepApartFromALongTime(t *testing.T) {
+	t.Parallel()
+	h, v := run(t, "testdata/slewed-nodes.json", nil)
+	for len(h.All) < 100_000 {
+		h.All = append(h.All, history.Event{Kind: history.Over, At: int64(24 * time.Hour), Client: -1, Node: -1})
+	}
+	var text strings.Builder
+	err := story.Trace(&text, h, v, story.Filter{All: true, FirstStep: h.Len()})
+	if err != nil || !strings.Contains(text.String(), "#100000 86400.000000000 ") {
+		t.Errorf("got %q, and the error %v", text.String(), err)
+	}
+}
