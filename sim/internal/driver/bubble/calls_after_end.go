@@ -13,12 +13,13 @@ import (
 // run goes on, as in a shutdown, that counts for each instant.
 const maxLate = 5000
 
-// lateSleep is the longest that a sleep takes which begins after the run, with a context that has not ended. If it took no time,
-// code that retries until a timeout of its own would never reach that. MaxLate of them fit into the hour that follows a run.
-const lateSleep = 500 * time.Millisecond
-
 // fewLate is how many such calls of a run are not counted, because telling goroutines apart takes a stack trace.
 const fewLate = 2000
+
+// lateCallTime is how long each counted call takes once the run is over. Otherwise time would stand still, and a service that
+// drains under context.WithoutCancel would retry without ever reaching its timeout. The hour that follows a run has room
+// for maxLate of them.
+const lateCallTime = 500 * time.Millisecond
 
 // A lateCaller has a count of its own, so that a library's leftover heartbeat does not use up that of a workload.
 type lateCaller struct {
@@ -42,10 +43,18 @@ func (d *core) asMain(p *world.Process, run func()) func() {
 	}
 }
 
-// limitLateCalls suspends the caller for good if it has used the world too often. Run reports it.
+// limitLateCalls slows the caller down if it keeps using the world, and at last suspends it for good. Run reports that.
 func (d *core) limitLateCalls(p *world.Process) {
-	if p.Context().Err() != nil && d.lateInAll.Add(1) > fewLate && d.countLateCall(p) > maxLate {
+	if p.Context().Err() == nil || d.lateInAll.Add(1) <= fewLate {
+		return
+	}
+	if d.countLateCall(p) > maxLate {
 		select {}
+	}
+	select {
+	case <-d.ended:
+		time.Sleep(lateCallTime)
+	default:
 	}
 }
 

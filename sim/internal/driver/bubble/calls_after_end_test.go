@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	driftclock "driftlock/clock"
 	"driftlock/internal/runtimehook"
 	"driftlock/internal/testkit/machines"
 	"driftlock/redlock"
@@ -33,13 +34,39 @@ func (d *watchedDriver) OnStep(f func()) {
 	})
 }
 
-// A client still waits in Do when the run ends, with a context of its own. As in any outage, that call gives up.
-func TestWaiterGivesUpAfterTheRun(t *testing.T) {
-	if runtimehook.Enabled() {
-		t.Skip("it tests the driver of a build without machines")
+// A service finishes its job after a shutdown, but for 15 s at most. c2 still waits for the lock when it crashes, or when
+// the run ends.
+func TestDrainReachesItsTimeout(t *testing.T) {
+	crashes, endsEarly := scenario.Plain(2, 1), scenario.Plain(2, 1)
+	crashes.Crash("c2", 2*time.Second, time.Hour)
+	endsEarly.Length(2 * time.Second)
+	for name, sc := range map[string]scenario.Scenario{"crash": crashes, "end of the run": endsEarly} {
+		sc.Start("c2", time.Second)
+		_, err := runner.Run(sc, In(t), world.Do(func(p *world.Process) {
+			ctx, cancel := driftclock.WithTimeout(context.WithoutCancel(p.Context()), p.Clock(), 15*time.Second)
+			defer cancel()
+			redlock.Do(ctx, p.Lock(), "k", 10*time.Second, func(ctx context.Context, _ redlock.Token) error {
+				return driftclock.Sleep(ctx, p.Clock(), time.Minute)
+			})
+		}))
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
-	if _, err := runner.Run(scenario.Plain(2, 3), In(t), world.Do(workForAnHour)); err != nil {
-		t.Fatal(err)
+}
+
+// A function of Cleanup may check what the processes have done, so their last sleeps must not outlast it.
+func TestCleanupFollowsTheLastSleeps(t *testing.T) {
+	var finished, seen atomic.Bool
+	_, err := runner.Run(scenario.Plain(1, 1), In(t), world.Do(func(p *world.Process) {
+		p.Cleanup(func() { seen.Store(finished.Load()) })
+		for range 3 {
+			p.Clock().Sleep(time.Hour)
+		}
+		finished.Store(true)
+	}))
+	if err != nil || !seen.Load() {
+		t.Errorf("the process had finished: %v; the error is %v", seen.Load(), err)
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"driftlock/internal/runtimehook"
 	"driftlock/internal/simhook"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/run/cluster"
@@ -94,11 +93,8 @@ func (k clock) After(t time.Duration) <-chan time.Time { return k.NewTimer(t).Ch
 // SleepContext implements clock.Sleeper.
 func (k clock) SleepContext(ctx context.Context, t time.Duration) error {
 	k.d.driver.Enter(k.p, history.Slept, "")
-	takes, isLate := k.d.w.SleepTakes(t), k.d.w.History.Closed && !runtimehook.Enabled()
+	takes := k.d.w.SleepTakes(t)
 	k.d.w.Record(k.p, history.Event{Kind: history.Slept, Value: int64(t)}, "", "", "")
-	if isLate && ctx.Err() == nil {
-		time.Sleep(min(takes, lateSleep))
-	}
 	return k.wait(ctx, takes)
 }
 
