@@ -1,5 +1,6 @@
 // The button that saves the scenario of a page, and then shows the command that replays the file.
 import { byId, download, writeCommand } from '../../web/files/dom.js';
+import { uncover } from './state.js';
 
 byId('save-scenario').onclick = () => {
   const text = byId('scenario').textContent;
@@ -9,4 +10,5 @@ byId('save-scenario').onclick = () => {
   const command = byId('saved').dataset.command ?? '';
   writeCommand(byId('saved-command'), command.replace('scenario.json', file)); // SavedFile in Go
   byId('saved').hidden = !command;
+  uncover(byId('saved'));
 };
