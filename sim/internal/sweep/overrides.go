@@ -9,8 +9,8 @@ package sweep
 // that the leases really had, and makes the grid show those:
 //
 //	With:   factor 0.01; drift 1%; ttl 10s; ...
-//	Answer: A drift factor of 0.01 is not safe for clocks that drift by up to 1%: ...
-//	        The workload or Edit has overridden the axis factor: the lock ran with 0.01.
+//	...
+//	The workload or Edit has overridden the axis factor: the lock ran with 0.01.
 
 import (
 	"fmt"
