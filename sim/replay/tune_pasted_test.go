@@ -144,6 +144,13 @@ func TestPrintedOptionsPassCheckInThePrintedSpace(t *testing.T) {
 	}
 }
 
+func TestNoSpaceIsPrintedForATTLThatSpacesRefuse(t *testing.T) {
+	expect(t, "tune --clock ntpd --ttl 24h", 0, "Test: ")
+	if _, out, text := replay("tune --clock ntpd --ttl 25h --json"); strings.Contains(out+text, "sim.Service") {
+		t.Error(out, text)
+	}
+}
+
 // The JSON and the text have a minimum validity only if a grant can have it, with the user's factor and with the advised one.
 func TestMinValidityFitsIntoTheLease(t *testing.T) {
 	for flags, want := range map[string]bool{
