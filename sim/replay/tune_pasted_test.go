@@ -158,7 +158,7 @@ func TestMinValidityFitsIntoTheLease(t *testing.T) {
 		"--drift 1% --hold 110m --pause 20m":       false,
 		"--drift 1% --hold watch:90m":              false,
 		"--drift 1% --hold 110m --factor 0.2":      false,
-		"--clock chrony --hold 110m --factor 0.01": false,
+		"--clock chrony --hold 100m --factor 0.01": false,
 	} {
 		_, out, text := replay("tune --ttl 2h --json " + flags) // so long a TTL is not simulated
 		if !strings.Contains(out, `"space"`) || strings.Contains(out, `"min_validity"`) != want || strings.Contains(text, "WithMinValidity") != want {
