@@ -64,6 +64,12 @@ func (o *Outcome) HasOnlyAimedFaults() bool {
 // IsAccepted reports whether the run has had a failure that the test accepts.
 func (o *Outcome) IsAccepted() bool { return len(o.Accepted) > 0 }
 
+// PropertyProcess stands for the process in the failure of a check that a property makes after Run.
+const PropertyProcess = "the property"
+
+// FailsOwnCheck reports whether the run has failed by such a check.
+func (o *Outcome) FailsOwnCheck() bool { return o.Panic != nil && o.Panic.Process == PropertyProcess }
+
 // FailsCheck reports whether a run fails by a check of p.Eventually.
 func (o *Outcome) FailsCheck() bool {
 	return o.Violation != nil && o.Violation.Invariant == scenario.NoRecovery && o.Has(history.Unmet)

@@ -67,7 +67,7 @@ func WithRival(j judge.Judge, sp space.Space, passed judge.Ruling) *outcome.Outc
 }
 
 // tryWithRival makes one rerun, and returns either that run or a failure. The rerun is an experiment unless it has an overlap:
-// a client that starts so late may fail the test's other checks although the code is correct.
+// a client that starts so late may fail the workload's other checks although the code is correct.
 func (s *Search) tryWithRival(sc scenario.Scenario) (_ *outcome.Outcome, failure *outcome.Outcome) {
 	s.Coverage.RivalReruns++
 	return s.tryForOverlap(sc)
@@ -75,12 +75,27 @@ func (s *Search) tryWithRival(sc scenario.Scenario) (_ *outcome.Outcome, failure
 
 // tryForOverlap is tryWithRival for any rerun, and does not count it.
 func (s *Search) tryForOverlap(sc scenario.Scenario) (_ *outcome.Outcome, failure *outcome.Outcome) {
+	return s.tryFor(sc, s.failsByOverlap)
+}
+
+// tryWorstCase is tryForOverlap for a run of the worst case, which needs no rival if the holder's deadline is known.
+func (s *Search) tryWorstCase(sc scenario.Scenario) (_ *outcome.Outcome, failure *outcome.Outcome) {
+	return s.tryFor(sc, func(o *outcome.Outcome) bool {
+		trustsTooLong := o.Violation != nil && o.Violation.Invariant == scenario.TrustedTooLong && !o.HasMismatchedTTL()
+		return trustsTooLong || s.failsByOverlap(o)
+	})
+}
+
+// tryFor makes a rerun in which only some failures count. So do the checks that a property makes after Run, because it
+// doesn't get to them after a late start.
+func (s *Search) tryFor(sc scenario.Scenario, isWanted func(*outcome.Outcome) bool) (_ *outcome.Outcome, failure *outcome.Outcome) {
 	defer s.exemptSince(s.spent())
+	counts := func(o *outcome.Outcome) bool { return isWanted(o) || o.FailsOwnCheck() }
 	o := s.try(sc)
-	if s.failsByOverlap(o) && !o.HasFailedTest() {
+	if counts(o) && !o.HasFailedTest() {
 		o = s.Judge().Rule(sc, judge.Aimed, judge.How{}).Final // some excuses take further runs
 	}
-	if s.failsByOverlap(o) || o.HasFailedTest() || o.Kind == outcome.Interrupted {
+	if counts(o) || o.HasFailedTest() || o.Kind == outcome.Interrupted {
 		return nil, s.judge.Adopt(o)
 	}
 	if o.IsDropped {

@@ -15,13 +15,15 @@ import (
 	"driftlock/sim/internal/outcome/target"
 	"driftlock/sim/internal/report/progress"
 	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/scenario"
 )
 
 // This file takes one search of Check through its phases, and decides when each ends:
 //
 //	aimFaults       the runs without faults, a fault at each of their calls, and the margins
 //	drawScenarios   random scenarios, such as "scenario 7"
-//	spendExtraTime  more of both, if the user has given a time budget
+//	challengeHolder a holder with the slowest clock is cut off, and a rival asks as its work ends
+//	spendExtraTime  more aimed and random runs, if the user has given a time budget
 //	Control         the negative control
 //	repeatScenario  a check that a scenario gives the same run twice
 //
@@ -66,6 +68,7 @@ func (r *phases) run() error {
 	r.judge.Progress.Follow(r.stage)
 	r.aimFaults()
 	err := r.drawScenarios()
+	r.challengeHolder()
 	r.spendExtraTime()
 	if err != nil || r.isCancelled() || len(r.reported) > 0 {
 		return err
@@ -136,6 +139,25 @@ func (r *phases) isTooShortToFail() bool {
 		return false
 	}
 	return r.Coverage.Sometimes.HasUnreached() || slices.ContainsFunc(r.Coverage.Warnings(), coverage.Warning.Fails)
+}
+
+// challengeHolder makes the worst case for a lease, if no run has failed so far. One shard does that for all. A suite has a
+// test of its own for the clocks, and its clients follow scripts that rely on their starts.
+func (r *phases) challengeHolder() {
+	hasWork := r.judge.HasWorkload() && (r.Coverage.Grants > 0 || r.Coverage.Marks.HasMarks())
+	if !hasWork || r.shard.Index > 1 || len(r.reported) > 0 || r.judge.Config().Suite.IsSet {
+		return
+	}
+	w := worstCase{space: r.fitted(), draw: r.Draw, scale: r.scale}
+	w.try = func(sc scenario.Scenario) (run, failure *outcome.Outcome) {
+		if r.isCancelled() || IsPast(r.budget.Deadline) {
+			return nil, nil
+		}
+		return r.tryWorstCase(sc)
+	}
+	if w.run(); w.failure != nil && r.isNewFailure(w.failure) {
+		r.found(w.failure, "in the worst case", uint64(r.drawn))
+	}
 }
 
 // spendExtraTime uses the rest of the user's time budget: first for aimed faults beyond the caps, then for random scenarios.

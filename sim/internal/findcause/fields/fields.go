@@ -24,7 +24,7 @@ type Field struct {
 // descriptive are the fields that decide nothing in a run.
 var descriptive = []string{
 	"name", "about", "cause", "source", "claim", "expect", "clock_bound", "saved_by", "rapid_draws", "rapid_case", "remedies",
-	"failed_check", "saved_with",
+	"doubled_rate", "failed_check", "saved_with",
 }
 
 // Differing returns the fields that differ, but for those that decide nothing in a run.

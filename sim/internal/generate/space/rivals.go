@@ -1,6 +1,9 @@
 package space
 
-import "driftlock/clock"
+import (
+	"driftlock/clock"
+	"driftlock/sim/scenario"
+)
 
 // This file adds what it takes to catch code that trusts its lease for too long. The simulator knows the deadline of its own
 // lock, but not that of such code. So the bug shows only if the holder fails to renew its lease, and a rival asks as it expires.
@@ -29,15 +32,47 @@ func (d *draft) startInTurn() {
 	if n := int64(len(d.sc.Nodes)); n > 0 {
 		rate = d.sc.Nodes[d.Int("in_turn.node", 0, n-1)].Clock.Rate
 	}
-	lifetime := clock.Duration(rate.Reached(int64(d.ttl + 1e6))) // a server rounds to milliseconds
+	lifetime := keyLifetime(rate, d.ttl)
 	clients := d.sc.Clients[:len(d.sc.Clients)-len(d.sc.Hosts())]
 	for i := 1; i < len(clients); i++ {
 		label := clients[i].Name + ".in_turn"
-		late := pick(d, label, 0, d.span(label+".late", 0, d.ttl/50)) // latencies differ
+		late := pick(d, label, 0, d.span(label+".late", 0, d.ttl/turnSlack)) // latencies differ
 		start := clients[i-1].Start + lifetime + late
 		if hasTimeToWork := start <= faultsEndOf(&d.sc)/2; !hasTimeToWork {
 			return
 		}
 		clients[i].Start = start
 	}
+}
+
+// turnSlack divides the TTL into the longest time by which a client misses its turn.
+const turnSlack = 50
+
+// keyLifetime returns for how long a server with some rate keeps a key, in true time.
+func keyLifetime(rate clock.Rate, ttl clock.Duration) clock.Duration {
+	return clock.Duration(rate.Reached(int64(ttl + 1e6))) // a server rounds to milliseconds
+}
+
+// StartsLate reports whether a client of a rerun starts later than the space of a property would start it, and also later
+// than each client of the original scenario, which the test may have edited.
+func StartsLate(rerun, original *scenario.Scenario) bool {
+	var lastOriginal, usual, inTurn clock.Duration
+	for _, c := range original.Clients {
+		lastOriginal = max(lastOriginal, c.Start)
+	}
+	ttl := rerun.Lock.TTL
+	if rerun.Service != nil {
+		usual = latestStartTTLs * ttl
+	}
+	lifetime := keyLifetime(clock.Rate{}, ttl)
+	for _, n := range rerun.Nodes {
+		lifetime = max(lifetime, keyLifetime(n.Clock.Rate, ttl))
+	}
+	for _, c := range rerun.Clients {
+		if drawable := min(max(usual, inTurn), faultsEndOf(rerun)/2); c.Start > max(drawable, lastOriginal) {
+			return true
+		}
+		inTurn = c.Start + lifetime + ttl/turnSlack
+	}
+	return false
 }

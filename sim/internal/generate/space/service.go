@@ -157,10 +157,13 @@ func (d *draft) service() {
 	for i := range d.sc.Clients {
 		c := &d.sc.Clients[i]
 		label := c.Name + ".start"
-		start := pick(d, label, d.span(label+".soon", 0, d.ttl), 0, d.span(label+".later", 0, 3*d.ttl))
+		start := pick(d, label, d.span(label+".soon", 0, d.ttl), 0, d.span(label+".later", 0, latestStartTTLs*d.ttl))
 		c.Start = min(start, d.faultsEnd/2)
 	}
 }
+
+// latestStartTTLs is within how many TTLs the clients of a service start, unless they do so in turn.
+const latestStartTTLs = 3
 
 // faultPhaseInstant draws when something happens to a service: at any time, and often while its clients start.
 func (d *draft) faultPhaseInstant(label string) clock.Duration {

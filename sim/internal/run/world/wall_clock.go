@@ -15,11 +15,14 @@ import (
 type clockReads struct {
 	date atomic.Bool   // see World.NoteDateRead
 	wall atomic.Uint64 // a bit for each client; see World.NoteWallRead
+
+	trueTime atomic.Bool // the code has called Process.TrueTime
 }
 
 func (r *clockReads) reset() {
 	r.date.Store(false)
 	r.wall.Store(0)
+	r.trueTime.Store(false)
 }
 
 // WallClock is documented in package sim.

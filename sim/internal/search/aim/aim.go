@@ -26,7 +26,7 @@ type Config struct {
 	IsShort     bool            // the Lab ends the search after some work, so the races come first, and are fewer
 	OnMachines  bool            // goroutines can be preempted, and clocks tick
 	OnlyMargin  bool            // measure the drift margin, and aim no other fault
-	OfProperty  bool            // no fault goes beyond the space, and margins are measured in any space
+	OfProperty  bool            // no fault goes beyond the space
 	Observer    margin.Observer // may be nil
 
 	// BeforeMargins, unless nil, is called once when the margins are next. Required margins come first, without a call.

@@ -35,7 +35,7 @@ func newWorkIndex(scope *scope, agenda *agenda, draws *drawIndex, margins *margi
 
 // see adds the new work of a run. IsFaultFree says that the run has no faults.
 func (wi *workIndex) see(r *outcome.Outcome, isFaultFree bool) {
-	if r == nil || !wi.scope.settings.IsService && !wi.scope.OfProperty {
+	if r == nil || !wi.scope.settings.IsService {
 		return
 	}
 	if isFaultFree {

@@ -104,9 +104,6 @@ func (r *cutResult) stepAhead(client int) searchplan.Reason {
 // shutDown ends the holder's program as it begins to work. It may then give up its lease before it has stopped, so a rival
 // asks right after its first requests.
 func (r *cutResult) shutDown() searchplan.Reason {
-	if r.sc.Service == nil {
-		return searchplan.RuledOut
-	}
 	const most = 2 // requests after the shutdown. Each costs a run, and a release comes early
 	shutdown := scenario.Fault{Kind: fault.Shutdown, On: r.sc.Clients[r.holder].Name, At: r.workBegins + r.connectTime()}
 	if r.settings.Allows("restart") {

@@ -180,7 +180,7 @@ func start(sc *scenario.Scenario, machines []int, times ...clock.Duration) {
 }
 
 // isOnRequest reports whether the holder works for the request of one user.
-func (b *baseline) isOnRequest() bool { return b.sc.Service != nil && b.sc.Service.FirstReachable }
+func (b *baseline) isOnRequest() bool { return b.sc.Service.FirstReachable }
 
 // withNextRival returns the baseline in which the second rival comes first: c2, c3 becomes c3, c2.
 func (b baseline) withNextRival() *baseline {

@@ -168,7 +168,7 @@ func (f finalCase) reportOwnCheck(passed *outcome.Outcome, hint string) string {
 	call.t.Helper()
 	f.shrinking.isReported = true
 	if f.mode == diagnoseCase && call.unchangedSpace() != nil {
-		if rerun := call.judge().Try(call.scenario, judge.How{}); testcase.IsOwnCheck(rerun) {
+		if rerun := call.judge().Try(call.scenario, judge.How{}); rerun.FailsOwnCheck() {
 			return f.reportOf(rerun)
 		}
 	}
