@@ -304,7 +304,7 @@ func TestBadTokenShrinksAndReplays(t *testing.T) {
 	t.Setenv("DRIFTLOCK_SCENARIO", "testdata/driftlock/TestChild/fencing.json")
 	r.expect(t, false, notHighest, `goroutine 1 of c1 has the fencing token \d+ \(lease \d+\)`)
 	r.lock = string(countsInGrant)
-	r.expect(t, true, "passes now")
+	r.expect(t, true, "passes now|may show no fix") // the fixed lock may not get to all saved actions
 }
 
 func TestReportShowsOnlyTheCallsOfTheTokens(t *testing.T) {

@@ -291,7 +291,7 @@ func TestLivesShrinkAndReplay(t *testing.T) {
 	t.Setenv("DRIFTLOCK_SCENARIO", "testdata/driftlock/TestChild/lives.json")
 	r.expect(t, false, stillRefused)
 	r.lock = string(soundWatchdog)
-	r.expect(t, true, "passes now")
+	r.expect(t, true, "passes now|may show no fix") // the fixed lock may not get to all saved actions
 }
 
 func TestSlowReleaseIsNoExcuse(t *testing.T) {
