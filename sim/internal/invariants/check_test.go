@@ -425,6 +425,13 @@ func TestStarvation(t *testing.T) {
 			h.event(600*milli, history.Refused, 0, "", 0)
 		}, nil},
 		"it gave up": {func(h testHistory) { h.event(110*milli, history.Refused, 0, "", 0) }, nil},
+		"it gave up, in a run with a named key": {func(h testHistory) {
+			job := h.Number("job")
+			h.at(20*milli, history.Event{Kind: history.Named, Client: -1, Node: -1, Key: job})
+			h.at(20*milli, history.Event{Kind: history.Executed, Op: redlock.OpAcquire, Status: redlock.Done, Client: 1, Key: job, Owner: job, Value: 30})
+			h.event(110*milli, history.Refused, 0, "", 0)
+			h.grants(500*milli, 1, "y", 100, 550*milli, 0, 1)
+		}, nil},
 		"it is over": {func(h testHistory) { h.event(110*milli, history.Ended, 0, "", 0) }, nil},
 		"it crashed": {func(h testHistory) {
 			h.Scenario.Faults = []scenario.Fault{{Kind: "crash", On: "c1"}}

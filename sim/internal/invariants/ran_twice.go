@@ -17,7 +17,7 @@ type jobRun struct {
 
 // ranTwice finds scheduled jobs that ran twice for one tick.
 func ranTwice(c *Checker) {
-	first := map[[2]int64]jobRun{} // by job and tick
+	first := map[[2]int64]jobRun{}        // by job and tick
 	due := make(map[int16]*history.Event) // by client
 	for _, e := range c.jobs {
 		if e.Kind == history.Due {

@@ -59,7 +59,7 @@ func waits(c *Checker, wanted *history.Event, from, until, bound int64) {
 				continue
 			}
 			if l.Granted > from {
-				granted = l.Granted
+				granted = min(granted, l.Granted)
 				break
 			}
 			held = max(held, l.TrustEnds)
