@@ -48,17 +48,22 @@ func (d *core) limitLateCalls(p *world.Process) {
 	if p.Context().Err() == nil || d.lateInAll.Add(1) <= fewLate {
 		return
 	}
-	if d.countLateCall(p) > maxLate {
+	n, isMain := d.countLateCall(p)
+	if n > maxLate {
 		select {}
 	}
 	select {
 	case <-d.ended:
+		if isMain {
+			d.slowedMains.Add(1)
+			defer d.slowedMains.Add(-1)
+		}
 		time.Sleep(lateCallTime)
 	default:
 	}
 }
 
-func (d *core) countLateCall(p *world.Process) int {
+func (d *core) countLateCall(p *world.Process) (n int, isMain bool) {
 	id, now := callsite.Goroutine(), d.driver.Now()
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -69,5 +74,5 @@ func (d *core) countLateCall(p *world.Process) int {
 	}
 	calls.n++
 	d.late[caller] = calls
-	return calls.n
+	return calls.n, caller.main
 }

@@ -57,10 +57,14 @@ func TestDrainReachesItsTimeout(t *testing.T) {
 
 // A function of Cleanup may check what the processes have done, so their last sleeps must not outlast it.
 func TestCleanupFollowsTheLastSleeps(t *testing.T) {
+	sleeps := fewLate + 200
+	if runtimehook.Enabled() {
+		sleeps = 3 // there, Cleanup waits for a minute at most
+	}
 	var finished, seen atomic.Bool
 	_, err := runner.Run(scenario.Plain(1, 1), In(t), world.Do(func(p *world.Process) {
 		p.Cleanup(func() { seen.Store(finished.Load()) })
-		for range 3 {
+		for range sleeps {
 			p.Clock().Sleep(time.Hour)
 		}
 		finished.Store(true)

@@ -78,8 +78,9 @@ type core struct {
 	spare   []func() // memory for onIdle
 	settled bool     // no goroutine can have woken since the driver last waited for them
 
-	sequence  atomic.Int64 // numbers timers, waits, and calls of Later and Go
-	lateInAll atomic.Int64 // calls after the end of a context
+	sequence    atomic.Int64 // numbers timers, waits, and calls of Later and Go
+	lateInAll   atomic.Int64 // calls after the end of a context
+	slowedMains atomic.Int32 // how many processes wait for lateCallTime in their own goroutine
 
 	mu     sync.Mutex // guards the rest, and the state of all timers
 	turns  []turn     // to come, in order
@@ -111,6 +112,7 @@ func (d *core) begin() {
 	d.late, d.mains = map[lateCaller]lateCalls{}, map[*world.Process]string{}
 	d.unsent = map[*world.Process][]*letter{}
 	d.lateInAll.Store(0)
+	d.slowedMains.Store(0)
 	d.fakes, d.mail = &fakes{idle: make(chan func(string))}, nil
 	clear(d.transports[:d.connected])
 	d.connected, d.conns = 0, newConnections(d)
