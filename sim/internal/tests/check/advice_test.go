@@ -267,10 +267,12 @@ func runsHourlyJob(isBroken bool) sim.Workload {
 	}
 }
 
-// holdsFakeLease gets a lease of an hour from a fake, and trusts it for some time.
+// holdsFakeLease gets a lease of an hour from a fake, and trusts it for some time. It polls its deadline, because a timer
+// would show the worst case how long its runs must be.
 func holdsFakeLease(validity time.Duration) sim.Workload {
 	return func(p *sim.Process) {
-		ctx, cancel := clock.WithTimeout(p.Context(), p.Clock(), validity)
+		deadline := p.Clock().Now().Add(validity)
+		ctx, cancel := clock.WithTimeout(p.Context(), p.Clock(), time.Minute)
 		defer cancel()
 		expires := sim.Shared(p, "lease", func() *time.Time { return new(time.Time) })
 		isGranted, _ := sim.Call(ctx, p, "A", "Acquire", func(now time.Time) (bool, error) { // an error grants nothing
@@ -282,7 +284,8 @@ func holdsFakeLease(validity time.Duration) sim.Workload {
 		})
 		if isGranted && ctx.Err() == nil {
 			defer p.Critical("work")()
-			<-ctx.Done()
+			for p.Clock().Until(deadline) > 0 && p.Sleep(time.Minute) == nil {
+			}
 		}
 	}
 }
