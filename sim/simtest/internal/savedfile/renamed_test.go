@@ -35,6 +35,7 @@ func TestWhatKeepsAFileFromBeingAnOrphan(t *testing.T) {
 		`var _ = "testdata/driftlock" + "/TestShip.json"`:                       1,
 		`var _ = Sprintf("%s.json", name) + "testdata/driftlock/TestShip.json"`: 1,
 		`var _ = Join("fixtures", "*.json", "Test", "Test*")`:                   1,
+		`var _ = Join("testdata", "driftlock", name) + Join(dir, "*.json")`:     1,
 		`var _ = t.Run("TestOld", body)`:                                        1,
 
 		"func TestOld(t *testing.T) {}":                                      0,
@@ -44,6 +45,8 @@ func TestWhatKeepsAFileFromBeingAnOrphan(t *testing.T) {
 		`var _ = Join("testdata", "driftlock", "TestOld+" + name + ".json")`: 0,
 		`var _ = Sprintf("testdata/driftlock/%s+a.json", "TestOld")`:         0,
 		`var _ = Glob("testdata/driftlock/*.json")`:                          0,
+		`var _ = Glob(filepath.Join("testdata", "driftlock", "*.json"))`:     0,
+		`var _ = Glob(filepath.Join(root, "testdata/driftlock/", "*.json"))`: 0,
 		`var _ = Glob(dir + "TestOld*")`:                                     0,
 	} {
 		newPackage(t, source, "TestOld+a.json", "TestX.json", "TestX/gone.json", "notes.json")
