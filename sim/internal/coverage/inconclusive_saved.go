@@ -7,7 +7,7 @@ import (
 	"driftlock/sim/internal/base/fault"
 	"driftlock/sim/internal/history"
 	"driftlock/sim/internal/outcome"
-	"driftlock/sim/internal/run/rules"
+	"driftlock/sim/internal/run/config"
 	"driftlock/sim/scenario"
 )
 
@@ -65,14 +65,17 @@ func (e *Evidence) isRefuted(w Warning) bool {
 
 // UnknownLock returns an error if a saved failure needs a lock, and its run has set a key that may be that lock, but the test
 // has no LockKeys. A fix may replace the lock with another key, such as an idempotency key. So if the file records its
-// LockKeys, only a key that matches them counts.
+// LockKeys, only a key that matches them counts, with whatever command it was written.
 func (t Test) UnknownLock(o *outcome.Outcome) error {
 	if !expects(o, scenario.WrongOwner, scenario.StaleWrite) || len(o.Verdict.Leases) > 0 || len(t.Config.LockKeys) > 0 {
 		return nil
 	}
-	e, saved := t.Evidence(o), o.Scenario.CheckedWith.LockKeys
+	e, saved := t.Evidence(o), config.Config{LockKeys: o.Scenario.CheckedWith.LockKeys}
+	if slices.ContainsFunc(o.History.Calls, func(c history.Call) bool { return c.Trip.Wrote && saved.IsLockKey(c.Key) }) {
+		return errors.New("it can no longer be checked, because no lock is known. Restore the option simtest.LockKeys")
+	}
 	for key := range e.Locks.Candidates {
-		if len(saved) == 0 || slices.ContainsFunc(saved, func(pattern string) bool { return rules.Match(pattern, key) }) {
+		if len(saved.LockKeys) == 0 || saved.IsLockKey(key) {
 			return errors.New("it can no longer be checked, because no lock is known. " + e.suggestion())
 		}
 	}
