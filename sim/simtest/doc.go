@@ -45,7 +45,8 @@
 //
 // By default, the simulator controls only what your code gets from p: its clock, its lock and its Redis clients. Package
 // time shows simulated time, but never drifts or jumps, and net.Dial reaches the real network. This is basic simulation.
-// It is enough for code that takes its clock and its clients as arguments.
+// It is enough for code that takes its clock and its clients as arguments. For a lease that is timed with package time,
+// [Property] makes up for the missing drift with a doubled rate.
 //
 // To test unmodified code, import [driftlock/sim/simtest/full]. That turns on full simulation, which builds the test with
 // a patched standard library. Package time then follows each machine's own clocks, TCP is simulated, and the seed decides
