@@ -94,6 +94,7 @@ func filled() *Result {
 	}
 
 	r.Coverage.Reach.FaultFreeExit.IsFarFromDeadline = false // an exit is never about that
+	r.Coverage.HasFewCases = false                           // only a property sets it, and a property has no shards
 	return r
 }
 
