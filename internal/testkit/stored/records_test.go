@@ -43,7 +43,7 @@ func TestRecordsOfTestsKeepTheirVerdicts(t *testing.T) {
 		{"59fd829a", "Skew-*", 0, "PASS", "872 scenarios"},
 		{"a6df39f3", "WallClock-*", 0, "PASS", "654 scenarios"},
 		{"a6df39f3", "UnusedSkew-*", 0, "PASS", "scenarios"},
-		{"b92afa47", "Fake-*", 0, "PASS", "1706 calls"},
+		{"b92afa47", "Fake-*", 0, "PASS", "1706 fake calls"},
 		{"b92afa47", "CutOff-*", 0, "PASS", "29.549s"},
 		{"b92afa47", "Mute-*", 1, "FAIL", "No client has sent any request"},
 		{"b92afa47", "Undone-*", 1, "FAIL", "a later Offsets has replaced it"},
