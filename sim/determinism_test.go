@@ -36,8 +36,11 @@ import (
 
 // simulated lists the packages that run in a simulation. What they import of this module is checked too.
 var simulated = []string{
-	"clock", "redlock", "sim/internal/run/cluster", "sim/internal/base/prng", "sim/internal/run/buggylock", "sim/internal/history", "sim/internal/run/rules", "sim/internal/run/machine", "sim/network", "sim/node", "sim/internal/run/queue",
-	"sim/scenario", "sim/internal/generate/space", "sim/internal/base/spell", "sim/internal/invariants", "sim/internal/driver/runner",
+	"clock", "redlock", "sim/network", "sim/node", "sim/scenario",
+	"sim/internal/base/prng", "sim/internal/base/spell", "sim/internal/history",
+	"sim/internal/run/buggylock", "sim/internal/run/cluster", "sim/internal/run/machine",
+	"sim/internal/run/queue", "sim/internal/run/rules",
+	"sim/internal/driver/runner", "sim/internal/invariants", "sim/internal/generate/space",
 }
 
 // harmless lists the packages that they may import, besides each other.

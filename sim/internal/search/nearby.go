@@ -215,7 +215,8 @@ func (s *Search) scaledTo(original scenario.Scenario, ttl clock.Duration) scenar
 		scale(&sc.Aimed[i].From, &sc.Aimed[i].For)
 	}
 	sc.Lock.TTL = ttl
-	if sc.Check() != nil || len(invariants.Assumptions(&sc)) > len(invariants.Assumptions(&original)) { // a drift buffer covers less of a longer TTL
+	// A drift buffer covers less of a longer TTL.
+	if sc.Check() != nil || len(invariants.Assumptions(&sc)) > len(invariants.Assumptions(&original)) {
 		return original
 	}
 	return sc

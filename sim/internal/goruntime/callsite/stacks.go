@@ -30,7 +30,8 @@ var waitReason = regexp.MustCompile(`^goroutine \d+[^\[]*\[([^\],]+?)( \(durable
 func WithStacks(err error, traces string) *StackError {
 	e := &StackError{Err: err, Traces: traces}
 	for trace := range strings.SplitSeq(traces, "\n\n") {
-		g := goroutine{frames: Workload(Parse(trace)), outlivesRun: strings.Contains(trace, "/sim/internal/driver/bubble.(*core).limitLateCalls(")}
+		g := goroutine{frames: Workload(Parse(trace))}
+		g.outlivesRun = strings.Contains(trace, "/sim/internal/driver/bubble.(*core).limitLateCalls(")
 		if m := waitReason.FindStringSubmatch(trace); m != nil && !strings.HasPrefix(m[1], "runn") {
 			g.waitsFor = m[1]
 		}

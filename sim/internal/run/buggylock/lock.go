@@ -195,7 +195,8 @@ func (l *Lock) votes() *votes { return &votes{n: l.n, q: l.q} }
 
 // ask sends a request to some nodes and counts the answers until enough returns true.
 func (l *Lock) ask(ctx context.Context, v *votes, req redlock.Request, which uint64, timeout time.Duration, enough func(*votes) bool) {
-	separate := l.has(lockbug.ReleaseOvertakesSet) || l.has(lockbug.OwnKeyRefused) || l.has(lockbug.WaitForAll) // a lane does not wait for a node that is stuck
+	// A lane does not wait for a node that is stuck.
+	separate := l.has(lockbug.ReleaseOvertakesSet) || l.has(lockbug.OwnKeyRefused) || l.has(lockbug.WaitForAll)
 	for r := range l.Nodes.To(which, separate).Broadcast(ctx, req, timeout) {
 		v.add(r, !l.has(lockbug.OwnKeyRefused))
 		if enough(v) {

@@ -48,7 +48,8 @@ type Scheduler struct {
 
 // New returns the scheduler of the caller's bubble. The hooks must be enabled.
 func New(seed uint64) *Scheduler {
-	s := &Scheduler{kernel: runtimehook.Runtime.NewSimulation().(runtimehook.Kernel), epoch: time.Now().UnixNano(), random: rand.NewPCG(seed, 1)}
+	kernel := runtimehook.Runtime.NewSimulation().(runtimehook.Kernel)
+	s := &Scheduler{kernel: kernel, epoch: time.Now().UnixNano(), random: rand.NewPCG(seed, 1)}
 	s.checkMutex, s.spans = s.contended, map[uint64]span{}
 	return s
 }
