@@ -111,3 +111,15 @@ func TestSectionsBesideTheOverlapAreDrawn(t *testing.T) {
 		t.Errorf("the page opens with %+v, want %d sections of each client", shown, batches)
 	}
 }
+
+// In a run without a lock, the verdict lists each section as a lease too.
+func TestSectionsWithoutALockAreDrawnOnce(t *testing.T) {
+	t.Parallel()
+	_, c := render(t, scenario.Plain(2, 1), world.Do(func(p *world.Process) {
+		defer p.Critical("work")()
+		p.Sleep(1e9)
+	}))
+	if len(c.Leases) != 2 || !c.Leases[0].Section || !c.Leases[1].Section {
+		t.Errorf("the page has %+v, want two sections", c.Leases)
+	}
+}
